@@ -75,6 +75,7 @@ containers-cli:
 	TORTURE_DOCKER=1 go -C examples $(TEST) -count=1 -run UnderFaults ./python-register
 	go -C examples run ./counter run counter --world docker --seed 1 --nemesis partition --time-limit 15s
 	$(CONTAINER_TEST) -run Container ./cli
+	$(CONTAINER_TEST) -run Container ./cli/internal/containertest
 
 platforms: build ## test on Debian 13's Docker and Podman, rootful and rootless; ENGINES=podman selects one, KEEP=1 keeps it up
 	internal/testaid/platforms/run $(if $(KEEP),-k) -c '$(CASES)' ./torture $(ENGINES)

@@ -22,6 +22,7 @@ import (
 	"github.com/docker/docker/client"
 	"go.uber.org/zap"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/docker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -40,7 +41,7 @@ func BenchmarkContainers(b *testing.B) {
 	if os.Getenv("TORTURE_DOCKER") == "" {
 		b.Skip("containers are tried only with TORTURE_DOCKER=1")
 	}
-	program, err := static()
+	program, err := clitest.Static()
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -78,7 +79,7 @@ func BenchmarkContainers(b *testing.B) {
 			var sent []histories.Op
 			plan.Generator = gen.Clients(gen.Limit(b.N, gen.Register(gen.Uniform(10), 1000)))
 			warm := histories.Op{F: "write", Key: []byte(`0`), Value: []byte(`0`)}
-			eventually(b, "a leader answers", func() bool {
+			clitest.Eventually(b, "a leader answers", func() bool {
 				led := 0
 				for _, warm.Node = range tr.Nodes {
 					led += bareLoad(w, []histories.Op{warm}, 1)

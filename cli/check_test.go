@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
 )
 
@@ -35,13 +36,13 @@ func TestCheckDirectory(t *testing.T) {
 			case "no target":
 				manifest = strings.Replace(manifest, "total", "nothing", 1)
 			case "corrupt":
-				put(t, filepath.Join(dir, "history.jsonl"), strings.Replace(good, `"ok"`, `"fine"`, 1))
+				clitest.Put(t, filepath.Join(dir, "history.jsonl"), strings.Replace(good, `"ok"`, `"fine"`, 1))
 			}
 			if manifest != "" {
-				put(t, filepath.Join(dir, "run.json"), manifest)
+				clitest.Put(t, filepath.Join(dir, "run.json"), manifest)
 			}
-			do(t, "check", dir).want(t, exitUsage, dir, want)
-			do(t, "replay", dir, "--store", t.TempDir()).want(t, exitUsage, dir, want)
+			do(t, "check", dir).Want(t, exitUsage, dir, want)
+			do(t, "replay", dir, "--store", t.TempDir()).Want(t, exitUsage, dir, want)
 		})
 	}
 }
@@ -50,12 +51,12 @@ func TestCheckDirectory(t *testing.T) {
 func TestCheckTorn(t *testing.T) {
 	runs := t.TempDir()
 	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", runs)
-	dir := onlyRun(t, runs)
+	dir := clitest.OnlyRun(t, runs)
 	path := filepath.Join(dir, "history.jsonl")
-	h := read(t, path)
-	put(t, path, h[:len(h)-7])
+	h := clitest.Read(t, path)
+	clitest.Put(t, path, h[:len(h)-7])
 	for range 2 { // whatever is judged is a part, and stays one
-		do(t, "check", dir).want(t, exitUnknown, "incomplete and was ignored", "UNKNOWN", "its result.json or the end of its history is lost")
+		do(t, "check", dir).Want(t, exitUnknown, "incomplete and was ignored", "UNKNOWN", "its result.json or the end of its history is lost")
 	}
 	opened, err := store.Open(dir)
 	if err != nil || opened.Torn != 1 || opened.History.Len() != strings.Count(h, "\n")-1 {
@@ -67,27 +68,27 @@ func TestCheckTorn(t *testing.T) {
 func TestCheckReadOnly(t *testing.T) {
 	store := t.TempDir()
 	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--store", store)
-	dir := onlyRun(t, store)
+	dir := clitest.OnlyRun(t, store)
 	if err := os.Remove(filepath.Join(dir, "result.json")); err != nil {
 		t.Fatal(err)
 	}
-	put(t, filepath.Join(dir, "result.json", "in-the-way"), "") // even root cannot replace this
-	do(t, "check", dir).want(t, exitFailed, "UNKNOWN", "its result.json or the end of its history is lost", "file exists")
+	clitest.Put(t, filepath.Join(dir, "result.json", "in-the-way"), "") // even root cannot replace this
+	do(t, "check", dir).Want(t, exitFailed, "UNKNOWN", "its result.json or the end of its history is lost", "file exists")
 }
 
 // list shows why a directory cannot be read.
 func TestListBroken(t *testing.T) {
 	folder := t.TempDir()
 	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", folder)
-	name := filepath.Base(onlyRun(t, folder))
+	name := filepath.Base(clitest.OnlyRun(t, folder))
 	if err := os.Remove(filepath.Join(folder, name, "result.json")); err != nil {
 		t.Fatal(err)
 	}
-	put(t, filepath.Join(folder, "torn", "run.json"), "{")
-	put(t, filepath.Join(folder, "empty", "file"), "")
-	put(t, filepath.Join(folder, "file"), "")
-	do(t, "list", "--store", folder).want(t, exitValid, "torn ", "empty ", "broken: ", "is not the directory of a run", name+"  not checked")
-	runs := decode[[]store.Summary](t, do(t, "list", "--store", folder, "--json"))
+	clitest.Put(t, filepath.Join(folder, "torn", "run.json"), "{")
+	clitest.Put(t, filepath.Join(folder, "empty", "file"), "")
+	clitest.Put(t, filepath.Join(folder, "file"), "")
+	do(t, "list", "--store", folder).Want(t, exitValid, "torn ", "empty ", "broken: ", "is not the directory of a run", name+"  not checked")
+	runs := clitest.Decode[[]store.Summary](t, do(t, "list", "--store", folder, "--json"))
 	if len(runs) != 3 {
 		t.Errorf("runs: %+v", runs)
 	}
@@ -95,16 +96,5 @@ func TestListBroken(t *testing.T) {
 		if broken := r.Name != name; (r.Error != "") != broken {
 			t.Errorf("%s: error %q", r.Name, r.Error)
 		}
-	}
-}
-
-// put writes a file, and creates its folders.
-func put(t *testing.T, path, content string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
-		t.Fatal(err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/excerpt"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/cli/internal/filecheck/filechecktest"
 	"github.com/torture-harness/torture/histories"
@@ -40,7 +41,7 @@ func invalidGoldens(t *testing.T) (goldens []invalidGolden) {
 			Opts           map[string]json.RawMessage
 			Valid, Verdict any
 		}
-		line, _, _ := strings.Cut(read(t, path), "\n")
+		line, _, _ := strings.Cut(clitest.Read(t, path), "\n")
 		if json.Unmarshal([]byte(line), &head) != nil || head.Valid != false || head.Verdict != nil || !slices.Contains(names, head.Checker) {
 			continue
 		}
@@ -83,7 +84,7 @@ func TestMinimalHistoriesOfGoldens(t *testing.T) {
 			}
 			var again checker.Result
 			if anomalies++; anomalies%10 == 0 {
-				for _, a := range decode[filecheck.Result](t, do(t, append(words(m.Command)[1:], "--json", "--store", dir)...)).Anomalies {
+				for _, a := range clitest.Decode[filecheck.Result](t, do(t, append(words(m.Command)[1:], "--json", "--store", dir)...)).Anomalies {
 					again.Anomalies = append(again.Anomalies, a.Anomaly)
 				}
 			} else {
@@ -119,7 +120,7 @@ func TestCheckIsTheSameOnAnyProcessors(t *testing.T) {
 	short.Skip(t, "checks in several processes")
 	dir := t.TempDir()
 	registers := filepath.Join(dir, "registers.jsonl")
-	put(t, registers, filechecktest.StaleReads(8000, true)) // large enough to be read and checked in parallel
+	clitest.Put(t, registers, filechecktest.StaleReads(8000, true)) // large enough to be read and checked in parallel
 	commands := [][]string{{"check", registers}}
 	seen := map[string]bool{}
 	for _, g := range slices.Backward(invalidGoldens(t)) {
@@ -136,15 +137,15 @@ func TestCheckIsTheSameOnAnyProcessors(t *testing.T) {
 		var first string
 		for _, processors := range []string{"1", "2", "8"} {
 			folder := filepath.Join(dir, "store")
-			p := start(t, self(t), []string{"GOMAXPROCS=" + processors}, append(args, "--store", folder)...)
-			_ = p.Wait() // the verdict is invalid
-			got := p.out.String() + p.errs.String()
+			p := clitest.Start(t, clitest.Self(t), []string{"GOMAXPROCS=" + processors}, append(args, "--store", folder)...)
+			_ = p.Cmd.Wait() // the verdict is invalid
+			got := p.Out.String() + p.Errs.String()
 			files, _ := filepath.Glob(filepath.Join(folder, "anomalies", "*"))
 			if code := p.ProcessState.ExitCode(); code != exitInvalid || len(files) == 0 {
 				t.Fatalf("%v: exit %d, %d files\n%s", args, code, len(files), got)
 			}
 			for _, file := range files {
-				got += file + "\n" + read(t, file)
+				got += file + "\n" + clitest.Read(t, file)
 			}
 			if err := os.RemoveAll(folder); err != nil {
 				t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/plural"
 )
 
@@ -33,7 +34,7 @@ func TestCleanBuiltImages(t *testing.T) {
 		t.Run(test.command, func(t *testing.T) {
 			t.Parallel()
 			host, removed := engineWithBuiltImages(t, test.inUse)
-			start(t, self(t), []string{"DOCKER_HOST=" + host}, strings.Fields(test.command)...).wait(t).want(t, test.exit, test.says)
+			clitest.Start(t, clitest.Self(t), []string{"DOCKER_HOST=" + host}, strings.Fields(test.command)...).Wait(t).Want(t, test.exit, test.says)
 			if removed.Load() != test.removes {
 				t.Errorf("an image was removed: %t, want %t", removed.Load(), test.removes)
 			}

@@ -3,10 +3,12 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
 )
 
 func TestClientInRefusesAServiceOutsideTheRun(t *testing.T) {
-	file := write(t, "compose.yaml", `services:
+	file := clitest.Write(t, "compose.yaml", `services:
   store: {image: store, expose: [80]}
   unused: {image: ruby}
   tools: {image: ruby, profiles: [debug]}
@@ -24,8 +26,8 @@ func TestClientInRefusesAServiceOutsideTheRun(t *testing.T) {
 		// The unknown workload ends each run that is not refused.
 		args := []string{"run", "--compose", file, "--client", "cat", "--treat", "unused=off", "--workload", "unknown", "--client-in"}
 		d := do(t, append(args, strings.Fields(flags)...)...)
-		if d.code == exitValid || strings.Contains(d.errors, "Pass --treat "+flags+"=bystander") != refused || strings.Contains(d.errors, "compose.yaml:") {
-			t.Errorf("--client-in %s: exit code %d, want a refusal: %v\n%s", flags, d.code, refused, d.errors)
+		if d.Code == exitValid || strings.Contains(d.Stderr, "Pass --treat "+flags+"=bystander") != refused || strings.Contains(d.Stderr, "compose.yaml:") {
+			t.Errorf("--client-in %s: exit code %d, want a refusal: %v\n%s", flags, d.Code, refused, d.Stderr)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
@@ -35,7 +36,7 @@ func TestMeasuredPage(t *testing.T) {
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 				t.Fatal(err)
 			}
-		} else if read(t, path) != want {
+		} else if clitest.Read(t, path) != want {
 			t.Errorf("%s is outdated. After a change of words, run this test with -rewrite; docs/internals/checklists.md says how to measure anew", path)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/compare"
@@ -20,19 +21,19 @@ func TestMatrixInterrupted(t *testing.T) {
 		if json {
 			args = append(args, "--json")
 		}
-		p := start(t, self(t), nil, args...)
-		worker := workerOf(t, child(t, p.Process.Pid))
-		eventually(t, "the worker ignores SIGINT", func() bool { return ignores(t, worker, syscall.SIGINT) })
+		p := clitest.Start(t, clitest.Self(t), nil, args...)
+		worker := clitest.WorkerOf(t, clitest.Child(t, p.Process.Pid))
+		clitest.Eventually(t, "the worker ignores SIGINT", func() bool { return clitest.Ignores(t, worker, syscall.SIGINT) })
 		if err := p.Process.Signal(syscall.SIGINT); err != nil {
 			t.Fatal(err)
 		}
-		d := p.wait(t)
+		d := p.Wait(t)
 		if !json {
-			d.want(t, exitUnknown, "interrupted: 4 cells missing, in raft, raft --reads lease")
+			d.Want(t, exitUnknown, "interrupted: 4 cells missing, in raft, raft --reads lease")
 			continue
 		}
-		if m := decode[compare.Matrix](t, d); d.code != exitUnknown || m.Missing != 4 || m.State != store.Interrupted || m.Verdict != checker.Unknown {
-			t.Errorf("exit %d, %+v", d.code, m)
+		if m := clitest.Decode[compare.Matrix](t, d); d.Code != exitUnknown || m.Missing != 4 || m.State != store.Interrupted || m.Verdict != checker.Unknown {
+			t.Errorf("exit %d, %+v", d.Code, m)
 		}
 	}
 }

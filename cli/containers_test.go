@@ -53,13 +53,13 @@ func TestNoImage(t *testing.T) {
 		engineWithoutImages(t, arch)
 		store := t.TempDir()
 		d := do(t, "run", "total", "--world", "docker", "--binary", self, "--store", store)
-		d.want(t, exitFailed, reason)
-		if left, _ := os.ReadDir(store); len(left) > 0 || !strings.HasPrefix(d.errors, "torture failed: the docker engine at ") || d.out != "" {
+		d.Want(t, exitFailed, reason)
+		if left, _ := os.ReadDir(store); len(left) > 0 || !strings.HasPrefix(d.Stderr, "torture failed: the docker engine at ") || d.Stdout != "" {
 			t.Errorf("left %v and said\n%s", left, d)
 		}
 		d = do(t, "run", "total", "--binary", self, "--seed", "1", "--nemesis", "none", "--time-limit", "2s", "--store", store)
-		d.want(t, exitValid, reason, "total in the simulator, seed 1")
-		if first, _, _ := strings.Cut(d.errors, "\n"); !strings.HasPrefix(first, "in the simulator, since the docker engine at ") || !strings.Contains(first, reason) {
+		d.Want(t, exitValid, reason, "total in the simulator, seed 1")
+		if first, _, _ := strings.Cut(d.Stderr, "\n"); !strings.HasPrefix(first, "in the simulator, since the docker engine at ") || !strings.Contains(first, reason) {
 			t.Errorf("the first line does not say why: %s", first)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -17,12 +18,12 @@ func TestCheckFailedRun(t *testing.T) {
 	short.Skip(t, "repeated checks of whole runs")
 	store := t.TempDir()
 	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--store", store)
-	dir := onlyRun(t, store)
+	dir := clitest.OnlyRun(t, store)
 	result := filepath.Join(dir, "result.json")
-	put(t, result, strings.Replace(read(t, result), `"state": "complete"`, `"state": "failed", "error": "the engine is gone"`, 1))
+	clitest.Put(t, result, strings.Replace(clitest.Read(t, result), `"state": "complete"`, `"state": "failed", "error": "the engine is gone"`, 1))
 	for range 2 {
-		do(t, "check", dir).want(t, exitUnknown, "UNKNOWN", "torture failed before the end of the run")
-		if o := decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.Error != "the engine is gone" || o.Verdict != checker.Unknown {
+		do(t, "check", dir).Want(t, exitUnknown, "UNKNOWN", "torture failed before the end of the run")
+		if o := clitest.Decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.Error != "the engine is gone" || o.Verdict != checker.Unknown {
 			t.Errorf("%s, error %q", o.Verdict, o.Error)
 		}
 	}
@@ -49,14 +50,14 @@ func TestCheckPart(t *testing.T) {
 		},
 	} {
 		store := t.TempDir()
-		do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", store).want(t, exitValid)
-		dir := onlyRun(t, store)
+		do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", store).Want(t, exitValid)
+		dir := clitest.OnlyRun(t, store)
 		if err := spoil(dir); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 {
-			if d := do(t, "check", dir); d.code != exitUnknown || !strings.Contains(d.out, "the history may be incomplete") {
-				t.Errorf("%s: exit %d\n%s", name, d.code, d)
+			if d := do(t, "check", dir); d.Code != exitUnknown || !strings.Contains(d.Stdout, "the history may be incomplete") {
+				t.Errorf("%s: exit %d\n%s", name, d.Code, d)
 			}
 		}
 	}
@@ -66,11 +67,11 @@ func TestCheckPart(t *testing.T) {
 // check.
 func TestRecordedNotJudged(t *testing.T) {
 	store := t.TempDir()
-	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", store).want(t, exitValid)
-	dir := onlyRun(t, store)
-	put(t, filepath.Join(dir, "result.json"), `{"version":1,"state":"complete"}`)
-	do(t, "list", "--store", store).want(t, exitValid, "not checked")
-	do(t, "check", dir).want(t, exitValid, "VALID")
-	put(t, filepath.Join(dir, "result.json"), `{"version":1,"state":"failed","error":"the engine is gone"}`)
-	do(t, "check", dir).want(t, exitUnknown, "torture failed before the end of the run")
+	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", store).Want(t, exitValid)
+	dir := clitest.OnlyRun(t, store)
+	clitest.Put(t, filepath.Join(dir, "result.json"), `{"version":1,"state":"complete"}`)
+	do(t, "list", "--store", store).Want(t, exitValid, "not checked")
+	do(t, "check", dir).Want(t, exitValid, "VALID")
+	clitest.Put(t, filepath.Join(dir, "result.json"), `{"version":1,"state":"failed","error":"the engine is gone"}`)
+	do(t, "check", dir).Want(t, exitUnknown, "torture failed before the end of the run")
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
 )
 
 // doctor announces that it builds torture, before the compiler ends. Here the
@@ -46,8 +48,8 @@ func TestDoctorBuilds(t *testing.T) {
 		}
 		return errs.Write(b)
 	}))
-	d := done{nil, code, out.String(), errs.String()}
-	d.want(t, exitFailed, "containers  no: ", "the compiler is broken", "the image of the nodes could not be made")
+	d := clitest.Result{Code: code, Stdout: out.String(), Stderr: errs.String()}
+	d.Want(t, exitFailed, "containers  no: ", "the compiler is broken", "the image of the nodes could not be made")
 }
 
 // writer makes a function an io.Writer.

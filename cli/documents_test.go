@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	checkers "github.com/torture-harness/torture/checker/all"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets/all"
@@ -72,7 +73,7 @@ func TestTranscripts(t *testing.T) {
 	t.Chdir(t.TempDir()) // runs/ is there
 	commands := 0
 	for _, file := range files {
-		blocks := strings.Split(read(t, file), "```")
+		blocks := strings.Split(clitest.Read(t, file), "```")
 		for i := 1; i < len(blocks); i += 2 {
 			if !strings.HasPrefix(blocks[i], "\n$ torture ") && !strings.HasPrefix(blocks[i], "\n$ cat ") {
 				continue
@@ -141,7 +142,7 @@ func (s *screenText) Write(b []byte) (int, error) {
 func TestPagesAreWhole(t *testing.T) {
 	// section returns a function that requires a pattern in the text under a heading.
 	section := func(page, heading string) func(pattern string) {
-		_, text, ok := strings.Cut(read(t, "../docs/reference/generated", page), "\n## "+heading+"\n")
+		_, text, ok := strings.Cut(clitest.Read(t, "../docs/reference/generated", page), "\n## "+heading+"\n")
 		if !ok {
 			t.Errorf("%s lacks the heading %s", page, heading)
 		}
@@ -195,7 +196,7 @@ func TestFlagsExist(t *testing.T) {
 	}
 	add(newRootCommand(testApp([]string{"help"})))
 	for _, file := range documents(t) {
-		text := strings.ReplaceAll(read(t, file), "systemctl --user", "") // not a command of torture
+		text := strings.ReplaceAll(clitest.Read(t, file), "systemctl --user", "") // not a command of torture
 		for _, m := range regexp.MustCompile("(?m)[ `]--([a-z][a-z-]+)").FindAllStringSubmatch(text, -1) {
 			if !known[m[1]] {
 				t.Errorf("%s: no command has --%s", filepath.Base(file), m[1])

@@ -13,6 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/linear"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -146,13 +147,13 @@ func TestExampleChecker(t *testing.T) {
 	if err := declareAtMost().Validate(); err != nil {
 		t.Error(err)
 	}
-	doOwn(t, "check", "--help").want(t, exitValid, "at-most")
-	doOwn(t, "help", "checkers", "at-most").want(t, exitValid, "at-most: no read is of a number above a limit", "the greatest number allowed", "--checker at-most --option limit=7")
-	file := write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"read"}
+	doOwn(t, "check", "--help").Want(t, exitValid, "at-most")
+	doOwn(t, "help", "checkers", "at-most").Want(t, exitValid, "at-most: no read is of a number above a limit", "the greatest number allowed", "--checker at-most --option limit=7")
+	file := clitest.Write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"read"}
 {"process":0,"type":"ok","f":"read","value":7}
 `)
-	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=7").want(t, exitValid, "the numbers that were read")
-	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=6", "--store", t.TempDir()).want(t, exitInvalid, "above-limit", "op 1 read 7, which is more than 6")
+	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=7").Want(t, exitValid, "the numbers that were read")
+	doOwn(t, "check", file, "--checker", "at-most", "--option", "limit=6", "--store", t.TempDir()).Want(t, exitInvalid, "above-limit", "op 1 read 7, which is more than 6")
 }
 
 // gossip is what mirror is known for.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
 )
 
 // fieldCasesVar is the environment variable with the folders of the field cases, in the
@@ -93,16 +95,16 @@ type fieldCase struct {
 }
 
 // wrong returns what is wrong with the result of a case, or "".
-func (c fieldCase) wrong(d done) string {
-	if !slices.Contains(c.accept, fmt.Sprint(d.code)) {
-		return fmt.Sprintf("exit %d, want one of %v", d.code, c.accept)
+func (c fieldCase) wrong(d clitest.Result) string {
+	if !slices.Contains(c.accept, fmt.Sprint(d.Code)) {
+		return fmt.Sprintf("exit %d, want one of %v", d.Code, c.accept)
 	}
 	for _, w := range fieldWords {
-		if w.name != c.name || w.code >= 0 && w.code != d.code {
+		if w.name != c.name || w.code >= 0 && w.code != d.Code {
 			continue
 		}
 		for _, word := range w.want {
-			if !strings.Contains(d.out+d.errors, word) {
+			if !strings.Contains(d.Stdout+d.Stderr, word) {
 				return fmt.Sprintf("it does not say %q", word)
 			}
 		}

@@ -8,15 +8,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
 )
 
 // If a file of a run's directory is a pipe, a link or another special file, each
 // command names its kind. No command waits for it, follows it or copies its target.
 func TestForeignFilesInARun(t *testing.T) {
 	store := t.TempDir()
-	do(t, "run", "total", "--world", "sim", "--nemesis", "none", "--time-limit", "3s", "--store", store).want(t, exitValid)
-	dir := onlyRun(t, store)
-	secret := write(t, "secret", "the secret of somebody\n")
+	do(t, "run", "total", "--world", "sim", "--nemesis", "none", "--time-limit", "3s", "--store", store).Want(t, exitValid)
+	dir := clitest.OnlyRun(t, store)
+	secret := clitest.Write(t, "secret", "the secret of somebody\n")
 	if err := os.MkdirAll(filepath.Join(dir, "nodes", "n1"), 0o777); err != nil {
 		t.Fatal(err)
 	}
@@ -24,8 +26,8 @@ func TestForeignFilesInARun(t *testing.T) {
 	if err := os.Symlink(secret, log); err != nil {
 		t.Fatal(err)
 	}
-	do(t, "check", dir).want(t, exitUnknown, log+": got a symbolic link")
-	if page := read(t, dir, "report.html"); strings.Contains(page, "the secret of somebody") || !strings.Contains(page, "this log cannot be read") {
+	do(t, "check", dir).Want(t, exitUnknown, log+": got a symbolic link")
+	if page := clitest.Read(t, dir, "report.html"); strings.Contains(page, "the secret of somebody") || !strings.Contains(page, "this log cannot be read") {
 		t.Error("the report does not refuse a log that is a link")
 	}
 	if err := os.Remove(log); err != nil {
@@ -40,9 +42,9 @@ func TestForeignFilesInARun(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	do(t, "list", "--store", store).want(t, exitValid, "result.json: got a symbolic link")
-	do(t, "check", dir).want(t, exitUnknown, "its result.json or the end of its history is lost")
-	if got := read(t, secret); got != "the secret of somebody\n" {
+	do(t, "list", "--store", store).Want(t, exitValid, "result.json: got a symbolic link")
+	do(t, "check", dir).Want(t, exitUnknown, "its result.json or the end of its history is lost")
+	if got := clitest.Read(t, secret); got != "the secret of somebody\n" {
 		t.Errorf("what the link leads to became %q", got)
 	}
 	for _, name := range []string{"result.json", "history.jsonl", "run.json"} {
@@ -53,12 +55,12 @@ func TestForeignFilesInARun(t *testing.T) {
 		if err := syscall.Mkfifo(path, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		do(t, "list", "--store", store).want(t, exitValid, name+": got a named pipe")
+		do(t, "list", "--store", store).Want(t, exitValid, name+": got a named pipe")
 		if name == "result.json" {
 			continue // check writes it anew
 		}
 		for _, command := range []string{"check", "replay", "shrink"} {
-			do(t, command, dir).want(t, exitUsage, name+": got a named pipe")
+			do(t, command, dir).Want(t, exitUsage, name+": got a named pipe")
 		}
 	}
 }
@@ -70,5 +72,5 @@ func TestCheckOfAPipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	go os.WriteFile(path, []byte(`{"process":0,"type":"invoke","f":"write","value":1}`+"\n"+`{"process":0,"type":"ok","f":"write"}`+"\n"), 0)
-	do(t, "check", path, "--checker", "linearizable").want(t, exitValid)
+	do(t, "check", path, "--checker", "linearizable").Want(t, exitValid)
 }

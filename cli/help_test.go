@@ -172,7 +172,7 @@ func TestHelpOfInstalledProgram(t *testing.T) {
 func TestHelpHasTheDefaultsOfAnOwnSystem(t *testing.T) {
 	timeout := "default " + spec.OwnSystem().Timeout(node.Options{}).String() + " for real systems and your own"
 	for command, wants := range map[string][]string{"run": {timeout, "for your own system " + spec.OwnFaults}, "hunt": {timeout}} {
-		page := strings.Join(strings.Fields(do(t, command, "--help").out), " ")
+		page := strings.Join(strings.Fields(do(t, command, "--help").Stdout), " ")
 		for _, want := range wants {
 			if !strings.Contains(page, want) {
 				t.Errorf("the help of %s lacks %q:\n%s", command, want, page)

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -37,9 +38,9 @@ func workflows(t *testing.T) map[string]workflow {
 		t.Fatalf("own workflows: %v, %v", own, err)
 	}
 	for _, path := range own {
-		texts[path] = read(t, path)
+		texts[path] = clitest.Read(t, path)
 	}
-	_, block, _ := strings.Cut(read(t, "../docs/reference/ci.md"), "```yaml\n")
+	_, block, _ := strings.Cut(clitest.Read(t, "../docs/reference/ci.md"), "```yaml\n")
 	texts["docs/reference/ci.md"], _, _ = strings.Cut(block, "```")
 	parsed := map[string]workflow{}
 	for path, text := range texts {

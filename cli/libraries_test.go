@@ -11,6 +11,8 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.opentelemetry.io/otel"
 	"google.golang.org/grpc/grpclog"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
 )
 
 // The loggers are global, so a process of its own performs a command, and then logs as libraries do.
@@ -28,10 +30,10 @@ func TestLogsOfLibraries(t *testing.T) {
 		return
 	}
 	t.Parallel()
-	file := write(t, "compose.yaml", "services: {db: {image: db, expose: [1], environment: [DB_PASSWORD=Hidden-declared]}}")
+	file := clitest.Write(t, "compose.yaml", "services: {db: {image: db, expose: [1], environment: [DB_PASSWORD=Hidden-declared]}}")
 	env := []string{envFile + "=" + file, "TORTURE_DOCKER=", "API_TOKEN=Hidden-inherited", "GRPC_GO_LOG_SEVERITY_LEVEL=warning"}
-	d := start(t, self(t), env, "-test.run=^"+t.Name()+"$").wait(t)
-	if strings.Contains(d.String(), "Hidden") || strings.Count(d.errors, "entry *** *** ***") != 6 {
+	d := clitest.Start(t, clitest.Self(t), env, "-test.run=^"+t.Name()+"$").Wait(t)
+	if strings.Contains(d.String(), "Hidden") || strings.Count(d.Stderr, "entry *** *** ***") != 6 {
 		t.Errorf("want six masked entries, got\n%s", d)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -46,7 +47,7 @@ func TestManual(t *testing.T) {
 		"torture-run-etcd.1":    `--time-limit`,
 		"torture-help-faults.1": `majorities-ring`,
 	} {
-		if !strings.Contains(read(t, dir, page), want) {
+		if !strings.Contains(clitest.Read(t, dir, page), want) {
 			t.Errorf("%s lacks %s", page, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -24,7 +25,7 @@ func TestNightlyCoversAllTargets(t *testing.T) {
 		Name           string
 		Configurations []string
 	}
-	if err := json.Unmarshal([]byte(listing.out), &listed); err != nil {
+	if err := json.Unmarshal([]byte(listing.Stdout), &listed); err != nil {
 		t.Fatal(err)
 	}
 	for _, target := range listed {
@@ -34,7 +35,7 @@ func TestNightlyCoversAllTargets(t *testing.T) {
 	}
 
 	// The step's torture repeats this listing, which saves a build.
-	dir := filepath.Dir(write(t, "listing", listing.out))
+	dir := filepath.Dir(clitest.Write(t, "listing", listing.Stdout))
 	if err := os.WriteFile(filepath.Join(dir, "torture"), []byte(`[ "$*" = 'targets --json' ] && cat listing`), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,7 @@ func TestNightlyCoversAllTargets(t *testing.T) {
 	// matrixOf decodes the output that a job's matrix names.
 	matrixOf := func(job, variable string, into any) {
 		expression, _ := jobs[job].Strategy.Matrix[variable].(string)
-		for line := range strings.Lines(read(t, dir, "outputs")) {
+		for line := range strings.Lines(clitest.Read(t, dir, "outputs")) {
 			name, value, _ := strings.Cut(line, "=")
 			if !strings.Contains(expression, "needs.targets.outputs."+name) {
 				continue

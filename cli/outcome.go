@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/interimcheck"
+	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/adapter/external"
@@ -36,6 +38,17 @@ func (a *app) conduct(ctx context.Context, tr *run.Trial, same *conduct.Identity
 	defer a.accompany(c, tr)()
 	o, err := c.Do(ctx, tr, same)
 	return o, commandError(err)
+}
+
+// accompany shows the progress of the run tr until stop is called, and checks a long run meanwhile. c must
+// conduct the run.
+func (a *app) accompany(c *conduct.Conductor, tr *run.Trial) (stop func()) {
+	violation, done := interimcheck.Attach(c, tr, spec.Size(a.limits.Record))
+	stopProgress := a.console().follow(c, tr, violation)
+	return func() {
+		stopProgress()
+		done()
+	}
 }
 
 // commandError turns the error of a Conductor into the error of a command. An

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/suggest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	systems "github.com/torture-harness/torture/systems/all"
@@ -29,12 +30,12 @@ func ownTargets() targets.Catalogue {
 }
 
 // doOwn is like do, with the tests' own targets.
-func doOwn(t *testing.T, args ...string) done {
+func doOwn(t *testing.T, args ...string) clitest.Result {
 	t.Helper()
 	t.Setenv(envOwn, "1") // for the workers of a hunt
 	var out, errs bytes.Buffer
 	a := &app{stdout: &out, stderr: &errs, args: args, targets: ownTargets(), handlerLimit: shortPatience}
-	return done{args, a.execute(), out.String(), errs.String()}
+	return clitest.Result{Args: args, Code: a.execute(), Stdout: out.String(), Stderr: errs.String()}
 }
 
 // Every command works for a target that declares only what it must. The example of
@@ -45,31 +46,31 @@ func TestExampleTarget(t *testing.T) {
 	in := func(args ...string) []string { return append(args, "--store", store) }
 
 	doOwn(t, in("run", "mirror", "--world", "sim", "--seed", "1", "--nemesis", "partition", "--time-limit", "5s")...).
-		want(t, exitInvalid, "mirror in the simulator, seed 1", "INVALID  mirror/register", "stale-read")
-	dir := onlyRun(t, store)
-	doOwn(t, in("check", dir)...).want(t, exitInvalid, "stale-read")
-	doOwn(t, in("shrink", dir)...).want(t, exitInvalid, "shrunk")
-	doOwn(t, in("replay", dir)...).want(t, exitInvalid, "stale-read")
-	doOwn(t, in("list")...).want(t, exitValid, filepath.Base(dir), "mirror/register")
-	doOwn(t, in("hunt", "mirror", "--seeds", "3", "--workers", "1", "--nemesis", "partition", "--time-limit", "5s")...).want(t, exitInvalid, "invalid: seed ", "shrunk to")
+		Want(t, exitInvalid, "mirror in the simulator, seed 1", "INVALID  mirror/register", "stale-read")
+	dir := clitest.OnlyRun(t, store)
+	doOwn(t, in("check", dir)...).Want(t, exitInvalid, "stale-read")
+	doOwn(t, in("shrink", dir)...).Want(t, exitInvalid, "shrunk")
+	doOwn(t, in("replay", dir)...).Want(t, exitInvalid, "stale-read")
+	doOwn(t, in("list")...).Want(t, exitValid, filepath.Base(dir), "mirror/register")
+	doOwn(t, in("hunt", "mirror", "--seeds", "3", "--workers", "1", "--nemesis", "partition", "--time-limit", "5s")...).Want(t, exitInvalid, "invalid: seed ", "shrunk to")
 
 	for _, command := range []string{"run", "hunt"} {
 		help := doOwn(t, command, "mirror", "--help")
-		help.want(t, exitValid, "Examples:\n  torture "+command+" mirror", "--bug NAME", "none is known")
-		if strings.Contains(help.out, "mirror --bug") || strings.Contains(help.out, "BUG") || strings.Contains(help.out, "FAULTS") {
+		help.Want(t, exitValid, "Examples:\n  torture "+command+" mirror", "--bug NAME", "none is known")
+		if strings.Contains(help.Stdout, "mirror --bug") || strings.Contains(help.Stdout, "BUG") || strings.Contains(help.Stdout, "FAULTS") {
 			t.Errorf("an example has what the target lacks:\n%s", help)
 		}
-		doOwn(t, in(command, "mirror", "--bug", "nope")...).want(t, exitUsage, `target mirror has no bug "nope": it has none`)
-		doOwn(t, "__complete", command, "mirror", "--bug", "").want(t, exitValid)
+		doOwn(t, in(command, "mirror", "--bug", "nope")...).Want(t, exitUsage, `target mirror has no bug "nope": it has none`)
+		doOwn(t, "__complete", command, "mirror", "--bug", "").Want(t, exitValid)
 	}
-	doOwn(t, "targets").want(t, exitValid, "mirror", mirrorTarget.Doc)
-	doOwn(t, "targets", "show", "mirror").want(t, exitValid, "WORKLOADS", "FAULTS")
-	view := decode[targetView](t, doOwn(t, "targets", "show", "mirror", "--json"))
+	doOwn(t, "targets").Want(t, exitValid, "mirror", mirrorTarget.Doc)
+	doOwn(t, "targets", "show", "mirror").Want(t, exitValid, "WORKLOADS", "FAULTS")
+	view := clitest.Decode[targetView](t, doOwn(t, "targets", "show", "mirror", "--json"))
 	if view.Bugs == nil || view.Promises == nil || view.Name != "mirror" {
 		t.Errorf("targets show mirror --json: %+v", view)
 	}
 	// What plants no bug is not shown to be worth anything.
-	doOwn(t, "selftest", "mirror").want(t, exitVacuous, "0 of 0 planted bugs found")
+	doOwn(t, "selftest", "mirror").Want(t, exitVacuous, "0 of 0 planted bugs found")
 }
 
 // A target needs no faults.

@@ -9,15 +9,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -28,22 +26,13 @@ import (
 	"github.com/torture-harness/torture/targets/all"
 )
 
-// Environment variables that change the test program when it is torture.
-const (
-	envHang     = "TORTURE_TEST_HANG"      // a run that hangs, in this store
-	envFileSize = "TORTURE_TEST_FILE_SIZE" // no file may be larger, in bytes
-)
+// envHang makes the test program start a run that hangs, in the store that it names.
+const envHang = "TORTURE_TEST_HANG"
 
 func enactEnvironment(p *process.Process) {
 	enactSpoil(os.Getenv(envSpoil))
 	if store := os.Getenv(envHang); store != "" {
 		hang(store, p)
-	}
-	if size, err := strconv.ParseUint(os.Getenv(envFileSize), 10, 64); err == nil {
-		signal.Ignore(syscall.SIGXFSZ) // so that writing fails instead
-		if err := unix.Setrlimit(unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: size, Max: size}); err != nil {
-			panic(err)
-		}
 	}
 }
 
@@ -73,26 +62,26 @@ func (hanging) Request(*node.Env, node.Request) { select {} }
 func TestWatchdog(t *testing.T) {
 	short.Skip(t, "commands that are ended from outside")
 	runs := t.TempDir()
-	start(t, self(t), []string{envHang + "=" + runs}, "hang").wait(t).want(t, exitFailed, "the run hangs", "goroutines.txt")
-	dir := onlyRun(t, runs)
-	if dump := read(t, dir, "goroutines.txt"); !strings.Contains(dump, "hanging.Request") || !strings.Contains(dump, "run.Loop") {
+	clitest.Start(t, clitest.Self(t), []string{envHang + "=" + runs}, "hang").Wait(t).Want(t, exitFailed, "the run hangs", "goroutines.txt")
+	dir := clitest.OnlyRun(t, runs)
+	if dump := clitest.Read(t, dir, "goroutines.txt"); !strings.Contains(dump, "hanging.Request") || !strings.Contains(dump, "run.Loop") {
 		t.Errorf("goroutines.txt does not show where the run hangs:\n%.2000s", dump)
 	}
 	opened, err := store.Open(dir)
 	if err != nil || opened.History.Len() == 0 || opened.Complete {
 		t.Errorf("opened: %+v, %v", opened, err)
 	}
-	do(t, "check", dir).want(t, exitUnknown, "the run was killed")
+	do(t, "check", dir).Want(t, exitUnknown, "the run was killed")
 }
 
 // longRun starts a run that does not end by itself, and waits until it has recorded
 // something.
-func longRun(t *testing.T, store string, more ...string) (p *command, dir string) {
+func longRun(t *testing.T, store string, more ...string) (p *clitest.Command, dir string) {
 	t.Helper()
 	short.Skip(t, "runs that are ended from outside")
 	args := append([]string{"run", "total", "--world", "sim", "--seed", "1", "--time-limit", "1000h", "--store", store}, more...)
-	p = start(t, self(t), nil, args...)
-	eventually(t, "the run has recorded something", func() bool {
+	p = clitest.Start(t, clitest.Self(t), nil, args...)
+	clitest.Eventually(t, "the run has recorded something", func() bool {
 		files, _ := filepath.Glob(filepath.Join(store, "*", "history.jsonl"))
 		if len(files) != 1 {
 			return false
@@ -117,18 +106,18 @@ func TestInterrupt(t *testing.T) {
 			t.Fatal(err)
 		}
 		const why = "the run was interrupted"
-		p.wait(t).want(t, exitUnknown, "interrupted: ", "UNKNOWN", why, "run     "+dir, "torture replay "+dir)
+		p.Wait(t).Want(t, exitUnknown, "interrupted: ", "UNKNOWN", why, "run     "+dir, "torture replay "+dir)
 		opened, err := store.Open(dir)
 		if err != nil || !opened.Complete || opened.Torn != 0 || opened.History.Len() < 1000 {
 			t.Errorf("%v: %+v, %v", s, opened, err)
 		}
-		if page := read(t, dir, "report.html"); !strings.Contains(page, "</html>") || !strings.Contains(page, why) {
+		if page := clitest.Read(t, dir, "report.html"); !strings.Contains(page, "</html>") || !strings.Contains(page, why) {
 			t.Errorf("%v: no report, or it does not say that the run was interrupted", s)
 		}
-		do(t, "list", "--store", runs).want(t, exitValid, "unknown (interrupted)")
+		do(t, "list", "--store", runs).Want(t, exitValid, "unknown (interrupted)")
 		for range 2 {
-			do(t, "check", dir).want(t, exitUnknown, why)
-			if o := decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.State != store.Interrupted || o.Verdict != checker.Unknown || o.Version != store.ResultVersion {
+			do(t, "check", dir).Want(t, exitUnknown, why)
+			if o := clitest.Decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.State != store.Interrupted || o.Verdict != checker.Unknown || o.Version != store.ResultVersion {
 				t.Errorf("%v: %s, %s, version %d", s, o.State, o.Verdict, o.Version)
 			}
 		}
@@ -169,9 +158,9 @@ func TestInterruptInvalid(t *testing.T) {
 	if err := p.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	p.wait(t).want(t, exitInvalid, "INVALID", "note: the run was interrupted")
-	do(t, "list", "--store", store).want(t, exitValid, "invalid (interrupted)")
-	do(t, "check", dir).want(t, exitInvalid, "INVALID", "note: the run was interrupted")
+	p.Wait(t).Want(t, exitInvalid, "INVALID", "note: the run was interrupted")
+	do(t, "list", "--store", store).Want(t, exitValid, "invalid (interrupted)")
+	do(t, "check", dir).Want(t, exitInvalid, "INVALID", "note: the run was interrupted")
 }
 
 // No checker reports an anomaly because an interrupted run lacks its final
@@ -206,17 +195,17 @@ func TestInterruptedIsNoAnomaly(t *testing.T) {
 func TestKilled(t *testing.T) {
 	runs := t.TempDir()
 	p, dir := longRun(t, runs)
-	if err := syscall.Kill(child(t, p.Process.Pid), syscall.SIGKILL); err != nil {
+	if err := syscall.Kill(clitest.Child(t, p.Process.Pid), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	p.wait(t).want(t, exitFailed, "torture failed: it crashed (signal: killed; out of memory?)", "torture check "+dir)
+	p.Wait(t).Want(t, exitFailed, "torture failed: it crashed (signal: killed; out of memory?)", "torture check "+dir)
 	opened, err := store.Open(dir)
 	if err != nil || opened.Complete || opened.History.Len() < 1000 {
 		t.Fatalf("opened: %+v, %v", opened, err)
 	}
-	do(t, "list", "--store", runs).want(t, exitValid, "not checked")
-	do(t, "check", dir).want(t, exitUnknown, "the run was killed")
-	do(t, "list", "--store", runs).want(t, exitValid, "unknown (killed)")
+	do(t, "list", "--store", runs).Want(t, exitValid, "not checked")
+	do(t, "check", dir).Want(t, exitUnknown, "the run was killed")
+	do(t, "list", "--store", runs).Want(t, exitValid, "unknown (killed)")
 	if opened, err = store.Open(dir); err != nil || !opened.Complete {
 		t.Errorf("after check: %+v, %v", opened, err)
 	}
@@ -225,15 +214,15 @@ func TestKilled(t *testing.T) {
 // If the disk is full, the run ends and keeps its history so far.
 func TestDiskFull(t *testing.T) {
 	short.Skip(t, "scarce disks")
-	full := func(t *testing.T, d done, runs, word, todo string) {
+	full := func(t *testing.T, d clitest.Result, runs, word, todo string) {
 		t.Helper()
-		d.want(t, exitFailed, "torture failed: ", "history.jsonl", word, todo)
-		if !strings.Contains(d.errors, "result.json") {
-			d.want(t, exitFailed, "report  ")
-		} else if strings.Contains(d.out, "report  ") {
+		d.Want(t, exitFailed, "torture failed: ", "history.jsonl", word, todo)
+		if !strings.Contains(d.Stderr, "result.json") {
+			d.Want(t, exitFailed, "report  ")
+		} else if strings.Contains(d.Stdout, "report  ") {
 			t.Errorf("it names a report that it could not write\n%s", d)
 		}
-		dir := onlyRun(t, runs)
+		dir := clitest.OnlyRun(t, runs)
 		opened, err := store.Open(dir)
 		if err != nil || opened.History.Len() < 1000 {
 			t.Fatalf("opened: %+v, %v", opened, err)
@@ -241,20 +230,20 @@ func TestDiskFull(t *testing.T) {
 		// Where there is room it can be checked.
 		elsewhere := filepath.Join(t.TempDir(), "copy")
 		for _, name := range []string{"run.json", "history.jsonl"} {
-			put(t, filepath.Join(elsewhere, name), read(t, dir, name))
+			clitest.Put(t, filepath.Join(elsewhere, name), clitest.Read(t, dir, name))
 		}
-		do(t, "check", elsewhere).want(t, exitUnknown, "the run was killed")
-		do(t, "list", "--store", runs).want(t, exitValid, filepath.Base(dir))
+		do(t, "check", elsewhere).Want(t, exitUnknown, "the run was killed")
+		do(t, "list", "--store", runs).Want(t, exitValid, filepath.Base(dir))
 	}
 	args := []string{"run", "total", "--world", "sim", "--seed", "1", "--time-limit", "1000h", "--store"}
 	t.Run("limit", func(t *testing.T) {
 		runs := t.TempDir()
-		d := start(t, self(t), []string{envFileSize + "=1000000"}, append(args, runs)...).wait(t)
+		d := clitest.Start(t, clitest.Self(t), []string{clitest.EnvFileSize + "=1000000"}, append(args, runs)...).Wait(t)
 		full(t, d, runs, "file too large", "ulimit -f")
 	})
 	t.Run("tmpfs", func(t *testing.T) {
 		runs := t.TempDir()
-		mountSmall(t, runs)
+		clitest.MountSmall(t, runs)
 		full(t, do(t, append(args, runs)...), runs, "no space left on device", "free some space there")
 	})
 }

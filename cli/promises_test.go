@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -52,7 +53,7 @@ func TestShowNamesTheFaultsOfRealSystems(t *testing.T) {
 	unpromised := slices.DeleteFunc(slices.Clone(nemesis.StorageKinds), func(k nemesis.Kind) bool { return k == nemesis.Disk })
 	var out, errs strings.Builder
 	a := &app{stdout: &out, stderr: &errs, args: []string{"targets", "show", "postgres"}, targets: targets.Catalogue{postgres.Target}}
-	done{a.args, a.execute(), out.String(), errs.String()}.want(t, exitValid,
+	clitest.Result{Args: a.args, Code: a.execute(), Stdout: out.String(), Stderr: errs.String()}.Want(t, exitValid,
 		"under all faults except "+join(unpromised)+"\n", "Only by name, and not in all: "+join(onlyByName)+"\n")
 }
 

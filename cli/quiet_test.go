@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
 )
 
@@ -14,8 +15,8 @@ func TestQuiet(t *testing.T) {
 		t.Helper()
 		runs := t.TempDir()
 		args = append([]string{"run", "total", "--world", "sim", "--nemesis", "none", "--time-limit", "4s", "--seed", "4", "--store", runs}, args...)
-		do(t, args...).want(t, exitValid)
-		r, err := store.Open(onlyRun(t, runs))
+		do(t, args...).Want(t, exitValid)
+		r, err := store.Open(clitest.OnlyRun(t, runs))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +38,7 @@ func TestQuiet(t *testing.T) {
 	if none, _ := quiet("--swarm", "--quiet", "0"); none != 0 { // by its former name
 		t.Errorf("--quiet-time 0: the seed draws %v", none)
 	}
-	do(t, "hunt", "total", "--nemesis", "none", "--time-limit", "100ms", "--quiet-time", "0", "--seeds", "1").want(t, exitVacuous, "torture run total", " --quiet-time 0s ")
-	do(t, "run", "total", "--world", "sim", "--quiet-time", "-1ns").want(t, exitUsage, "--quiet-time -1ns: want 0s to ")
-	do(t, "run", "total", "--world", "sim", "--quiet-time", "4s", "--time-limit", "4s").want(t, exitUsage, "--quiet-time 4s leaves clients no time to work: want less than --time-limit (4s)")
+	do(t, "hunt", "total", "--nemesis", "none", "--time-limit", "100ms", "--quiet-time", "0", "--seeds", "1").Want(t, exitVacuous, "torture run total", " --quiet-time 0s ")
+	do(t, "run", "total", "--world", "sim", "--quiet-time", "-1ns").Want(t, exitUsage, "--quiet-time -1ns: want 0s to ")
+	do(t, "run", "total", "--world", "sim", "--quiet-time", "4s", "--time-limit", "4s").Want(t, exitUsage, "--quiet-time 4s leaves clients no time to work: want less than --time-limit (4s)")
 }

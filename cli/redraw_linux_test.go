@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
@@ -84,7 +85,7 @@ func TestProgressFitsTheTerminal(t *testing.T) {
 		{"run", "raft", "--world", "sim", "--seed", "1"},
 	} {
 		display, program := pseudoTerminal(t, 40)
-		cmd := exec.Command(self(t), append(args, "--store", t.TempDir())...)
+		cmd := exec.Command(clitest.Self(t), append(args, "--store", t.TempDir())...)
 		cmd.Stderr = program
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)

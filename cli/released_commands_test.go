@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
@@ -36,7 +37,7 @@ var releasedProgram = flag.String("released", "", "path of a released torture, w
 func TestReleasedCommands(t *testing.T) {
 	short.Skip(t, "the command lines of released revisions")
 	t.Parallel()
-	params := scriptParams(t, cmp.Or(*releasedProgram, self(t)))
+	params := scriptParams(t, cmp.Or(*releasedProgram, clitest.Self(t)))
 	params.Dir = filepath.Join("testdata", "released")
 	params.Cmds["fields"] = fields
 	testdata, err := filepath.Abs("testdata")
@@ -93,7 +94,7 @@ func TestReleasedFlags(t *testing.T) {
 	path := filepath.Join("testdata", "flags.txt")
 	root := newRootCommand(testApp([]string{"help"}))
 	listed := map[string][]string{}
-	for line := range strings.Lines(read(t, path)) {
+	for line := range strings.Lines(clitest.Read(t, path)) {
 		words := strings.Split(strings.TrimSpace(line), " --")
 		command, flags := words[0], words[1:]
 		listed[command] = flags

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/short"
@@ -23,28 +24,18 @@ import (
 // planted bugs, from the simulator, from containers and from systems that already ran.
 var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4, "d8e3c38": 4, "602fde86": 4}
 
-// releasedRuns copies the runs of a revision into a temporary store.
-func releasedRuns(t *testing.T, revision string) (folder string) {
-	t.Helper()
-	folder = t.TempDir()
-	if err := os.CopyFS(folder, os.DirFS(filepath.Join("testdata", revision))); err != nil {
-		t.Fatal(err)
-	}
-	return folder
-}
-
 // A stored run gets the same verdict as from the revision that recorded it. Each
 // version of run directories has stored runs.
 func TestReleasedRuns(t *testing.T) {
 	short.Skip(t, "the runs of released revisions")
 	versions := map[int]bool{}
-	manual := read(t, "..", "docs", "reference", "runs.md")
+	manual := clitest.Read(t, "..", "docs", "reference", "runs.md")
 	for revision, version := range released {
 		versions[version] = true
 		if !regexp.MustCompile(fmt.Sprintf(`\n\| %d \| .*%s`, version, revision)).MatchString(manual) {
 			t.Errorf("docs/reference/runs.md does not name %s in the row of format %d", revision, version)
 		}
-		folder := releasedRuns(t, revision)
+		folder := clitest.ReleasedRuns(t, revision)
 		runs, err := store.List(folder)
 		if err != nil || len(runs) == 0 {
 			t.Fatalf("%s: %d runs, %v", revision, len(runs), err)
@@ -58,12 +49,12 @@ func TestReleasedRuns(t *testing.T) {
 					Verdict checker.Verdict
 					Result  checker.Result
 				}
-				if err := json.Unmarshal([]byte(read(t, string(r.Dir), store.ResultName)), &was); err != nil {
+				if err := json.Unmarshal([]byte(clitest.Read(t, string(r.Dir), store.ResultName)), &was); err != nil {
 					t.Fatal(err)
 				}
 				d := do(t, "check", string(r.Dir), "--json")
-				d.want(t, map[checker.Verdict]int{checker.Valid: exitValid, checker.Invalid: exitInvalid}[was.Verdict])
-				is := decode[conduct.Outcome](t, d)
+				d.Want(t, map[checker.Verdict]int{checker.Valid: exitValid, checker.Invalid: exitInvalid}[was.Verdict])
+				is := clitest.Decode[conduct.Outcome](t, d)
 				if kinds, want := distinct(kindsOf(is.Result)), distinct(kindsOf(was.Result)); is.Verdict != was.Verdict || !slices.Equal(kinds, want) {
 					t.Errorf("%s %q, want %s %q", is.Verdict, kinds, was.Verdict, want)
 				}
@@ -80,9 +71,9 @@ func TestReleasedRuns(t *testing.T) {
 // The records of released shards merge to their verdicts. Of the invalid ones, only the first has its run.
 func TestReleasedShards(t *testing.T) {
 	shards := filepath.Join("testdata", "d8e3c38-shards")
-	do(t, "merge", filepath.Join(shards, "valid")).want(t, exitValid, "4 seeds: 4 valid")
-	do(t, "merge", filepath.Join(shards, "valid", "1")).want(t, exitUnknown, "no record: 2")
-	do(t, "merge", filepath.Join(shards, "invalid")).want(t, exitInvalid, "2 seeds: 0 valid, 2 invalid", "INVALID  total/broadcast")
+	do(t, "merge", filepath.Join(shards, "valid")).Want(t, exitValid, "4 seeds: 4 valid")
+	do(t, "merge", filepath.Join(shards, "valid", "1")).Want(t, exitUnknown, "no record: 2")
+	do(t, "merge", filepath.Join(shards, "invalid")).Want(t, exitInvalid, "2 seeds: 0 valid, 2 invalid", "INVALID  total/broadcast")
 }
 
 func distinct(kinds []string) []string { return slices.Compact(slices.Sorted(slices.Values(kinds))) }
@@ -90,13 +81,13 @@ func distinct(kinds []string) []string { return slices.Compact(slices.Sorted(sli
 // Runs of the first version can be listed, converted and replayed.
 func TestFirstVersion(t *testing.T) {
 	short.Skip(t, "repeated checks of whole runs")
-	folder := releasedRuns(t, "25f1bae")
-	do(t, "list", "--store", folder).want(t, exitValid, "total/broadcast", "primary/register", "raft/register", "replica-skips-gap")
-	for _, r := range decode[[]store.Summary](t, do(t, "list", "--store", folder, "--json")) {
+	folder := clitest.ReleasedRuns(t, "25f1bae")
+	do(t, "list", "--store", folder).Want(t, exitValid, "total/broadcast", "primary/register", "raft/register", "replica-skips-gap")
+	for _, r := range clitest.Decode[[]store.Summary](t, do(t, "list", "--store", folder, "--json")) {
 		t.Run(r.Name, func(t *testing.T) {
 			dir := string(r.Dir)
-			do(t, "convert", dir, filepath.Join(t.TempDir(), "h.edn")).want(t, exitValid)
-			again := decode[conduct.Outcome](t, do(t, "replay", dir, "--world", "sim", "--store", t.TempDir(), "--json"))
+			do(t, "convert", dir, filepath.Join(t.TempDir(), "h.edn")).Want(t, exitValid)
+			again := clitest.Decode[conduct.Outcome](t, do(t, "replay", dir, "--world", "sim", "--store", t.TempDir(), "--json"))
 			if again.State != store.Complete || again.Verdict == checker.Unknown || again.Verdict == checker.Invalid && r.Verdict == "valid" {
 				t.Errorf("%s then, and done again %s (%s): %s", r.Verdict, again.Verdict, again.State, again.Result.Why)
 			}
@@ -106,10 +97,10 @@ func TestFirstVersion(t *testing.T) {
 
 // The victims of faults are also read from a run.json of the first version.
 func TestFirstVersionAims(t *testing.T) {
-	folder := releasedRuns(t, "25f1bae")
+	folder := clitest.ReleasedRuns(t, "25f1bae")
 	runs := t.TempDir()
 	do(t, "replay", filepath.Join(folder, "invalid"), "--store", runs)
-	opened, err := store.Open(onlyRun(t, runs))
+	opened, err := store.Open(clitest.OnlyRun(t, runs))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +121,7 @@ func TestFirstVersionAims(t *testing.T) {
 // Restarted nodes of the first version recorded their earlier records again. These
 // appear under another name.
 func TestFirstVersionRecordsOnce(t *testing.T) {
-	folder := releasedRuns(t, "25f1bae")
+	folder := clitest.ReleasedRuns(t, "25f1bae")
 	for target, want := range map[string]bool{"total": true, "primary": true, "raft": false} {
 		opened, err := store.Open(filepath.Join(folder, target))
 		if err != nil {
@@ -153,25 +144,25 @@ func TestFirstVersionRecordsOnce(t *testing.T) {
 func TestReleasedHistories(t *testing.T) {
 	for _, test := range []struct{ run, checker string }{{"total", "broadcast"}, {"primary", "primary-replica"}, {"quorum", "primary-replica"}} {
 		path := filepath.Join("testdata", "25f1bae", test.run, store.HistoryName+".zst")
-		do(t, "check", path, "--checker", test.checker).want(t, exitValid, "VALID  "+test.checker)
+		do(t, "check", path, "--checker", test.checker).Want(t, exitValid, "VALID  "+test.checker)
 	}
 }
 
 // If another build recorded a schedule, its replay may differ. The replay says so,
 // and where it differs if the recorded run is beside the schedule.
 func TestReleasedSchedule(t *testing.T) {
-	folder := releasedRuns(t, "25f1bae")
+	folder := clitest.ReleasedRuns(t, "25f1bae")
 	shrunk := filepath.Join(folder, "shrunk")
-	replay := func(path string) done { return do(t, "replay", path, "--store", t.TempDir()) }
-	replay(filepath.Join(shrunk, store.ScheduleName)).want(t, exitValid, "the history differs from that of "+shrunk+", which another build of torture recorded: op ")
+	replay := func(path string) clitest.Result { return do(t, "replay", path, "--store", t.TempDir()) }
+	replay(filepath.Join(shrunk, store.ScheduleName)).Want(t, exitValid, "the history differs from that of "+shrunk+", which another build of torture recorded: op ")
 
-	alone := write(t, "s.jsonl", read(t, shrunk, store.ScheduleName))
-	replay(alone).want(t, exitValid, alone+" was recorded by another build of torture: the same seed may be another run here")
+	alone := clitest.Write(t, "s.jsonl", clitest.Read(t, shrunk, store.ScheduleName))
+	replay(alone).Want(t, exitValid, alone+" was recorded by another build of torture: the same seed may be another run here")
 
 	// One that was written by hand was recorded by nobody.
 	head := `{"schedule":1,"run":{"target":"total","world":"sim","seed":1,"time-limit":1000000000,"recovery":1000000000}}` + "\n"
-	if d := replay(write(t, "s.jsonl", head)); d.code == exitUsage || strings.Contains(d.String(), "another") {
-		t.Errorf("exit %d\n%s", d.code, d)
+	if d := replay(clitest.Write(t, "s.jsonl", head)); d.Code == exitUsage || strings.Contains(d.String(), "another") {
+		t.Errorf("exit %d\n%s", d.Code, d)
 	}
 }
 
@@ -179,10 +170,35 @@ func TestReleasedSchedule(t *testing.T) {
 // not a failure of torture.
 func TestReleasedShrink(t *testing.T) {
 	short.Skip(t, "repeated checks of whole runs")
-	folder := releasedRuns(t, "25f1bae")
+	folder := clitest.ReleasedRuns(t, "25f1bae")
 	dir := filepath.Join(folder, "invalid")
-	do(t, "shrink", dir).want(t, exitUsage, dir+" was recorded by another build of torture", "torture hunt primary --bug replica-skips-gap")
+	do(t, "shrink", dir).Want(t, exitUsage, dir+" was recorded by another build of torture", "torture hunt primary --bug replica-skips-gap")
 	if _, err := os.Stat(dir + "-shrunk"); !os.IsNotExist(err) {
 		t.Errorf("%s-shrunk: %v, want %v", dir, err, fs.ErrNotExist)
+	}
+}
+
+// The stored runs of released revisions keep their verdicts in a copy.
+func TestShareReleasedRuns(t *testing.T) {
+	t.Parallel()
+	manifests, _ := filepath.Glob("testdata/*/*/" + store.ManifestName)
+	shared := 0
+	for _, manifest := range manifests {
+		original, copied := filepath.Dir(manifest), filepath.Join(t.TempDir(), "copy")
+		if !exists(filepath.Join(original, store.SystemName)) || strings.Contains(clitest.Read(t, original, store.SystemName), `"judge"`) {
+			continue
+		}
+		want, err := store.Dir(original).ReadResult(store.Limits{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		do(t, "share", original, copied).Want(t, exitValid, "1 run")
+		if got := clitest.Decode[conduct.Outcome](t, do(t, "check", copied, "--json")); got.Verdict.String() != want.Verdict || exists(filepath.Join(copied, store.SystemName)) {
+			t.Errorf("the copy of %s is %s, want %s and no %s", original, got.Verdict, want.Verdict, store.SystemName)
+		}
+		shared++
+	}
+	if shared < 5 {
+		t.Errorf("only %d runs were shared", shared)
 	}
 }

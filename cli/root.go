@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/interimcheck"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
@@ -84,7 +85,7 @@ func Main(all ...targets.Target) {
 // internalCommand reports whether args name a command that only torture itself starts:
 // a node, its agent, the relay of clients, an interim check, or a worker or a pod of a hunt.
 func internalCommand(args []string) bool {
-	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command, interimCommand}, args[0])
+	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command, interimcheck.Command}, args[0])
 }
 
 // asksForHelp reports whether args only ask for help, or for the completion of a command line.

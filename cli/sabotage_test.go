@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
@@ -46,7 +47,7 @@ func TestSabotage(t *testing.T) {
 					"--interval", "1s", "--time-limit", "8s", "--recovery", "3s", "--rate", "40", "--store", t.TempDir(), "--json",
 				}}
 				code := a.execute()
-				o := decode[conduct.Outcome](t, done{a.args, code, out.String(), errs.String()})
+				o := clitest.Decode[conduct.Outcome](t, clitest.Result{Args: a.args, Code: code, Stdout: out.String(), Stderr: errs.String()})
 				why := impossible[s][kind]
 				switch {
 				case s == "" || why != "":

@@ -6,14 +6,17 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/ansi"
 	"github.com/torture-harness/torture/internal/layout"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 )
 
 // A session runs commands in one folder, on a terminal of 80 by 24.
@@ -31,9 +34,9 @@ func newSession(t *testing.T) session {
 // command returns the command of a line without quotes, such as "torture list". It finds no engine.
 func (s session) command(line string) *exec.Cmd {
 	words := strings.Fields(line)
-	cmd := exec.Command(self(s.t), words[1:]...)
+	cmd := exec.Command(clitest.Self(s.t), words[1:]...)
 	cmd.Args[0], cmd.Dir = words[0], s.dir
-	cmd.Env = append(cmd.Environ(), "DOCKER_HOST="+nowhere)
+	cmd.Env = append(cmd.Environ(), "DOCKER_HOST="+clitest.NoEngine)
 	return cmd
 }
 
@@ -265,5 +268,18 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		if shown := strings.Join(s.shows(exitValid, line), "\n"); !slices.Equal(strings.Fields(shown), strings.Fields(s.piped(line))) {
 			t.Errorf("%s: a terminal shows other words than a pipe:\n%s", line, shown)
 		}
+	}
+}
+
+// The time is up within the first round, which still counts.
+func TestSoakGoesOnAfterItsLastRound(t *testing.T) {
+	s := newSession(t)
+	d := clitest.DepotAt(t, strangertest.DepotExecutable(t), "")
+	if err := os.WriteFile(filepath.Join(s.dir, "client"), []byte("#!/bin/sh\nexec "+d.Client+"\n"), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	text := s.text(exitValid, "torture hunt --at "+d.Address+" --client ./client --workload set --time-limit 1s --rate 300 --recovery 200ms --first 7 --for 1ms")
+	if _, next, _ := strings.Cut(text, "\nnext"); !strings.Contains(strings.Join(strings.Fields(next), " ")+" ", "--first 8 ") {
+		t.Errorf("the next soak does not begin with seed 8:\n%s", text)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
 )
 
 var rewrite = flag.Bool("rewrite", false, "update the expected output in testdata/script and in the documents")
@@ -30,7 +32,7 @@ var details = []string{
 // With -rewrite, the files that cmp compares with get the actual output.
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	params := scriptParams(t, self(t))
+	params := scriptParams(t, clitest.Self(t))
 	params.Dir, params.UpdateScripts = filepath.Join("testdata", "script"), *rewrite
 	testscript.Run(t, params)
 }
@@ -47,7 +49,7 @@ func scriptParams(t *testing.T, program string) testscript.Params {
 				env.T().Skip("-short: details of commands")
 			}
 			env.Setenv("PATH", bin+string(os.PathListSeparator)+env.Getenv("PATH"))
-			env.Setenv("DOCKER_HOST", nowhere)
+			env.Setenv("DOCKER_HOST", clitest.NoEngine)
 			env.Setenv("TZ", "UTC")
 			return nil
 		},

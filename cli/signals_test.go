@@ -7,18 +7,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // 16 file descriptors are enough for torture.
 func TestFewDescriptors(t *testing.T) {
-	start(t, "/bin/sh", nil, "-c", `ulimit -n 16; exec "$0" list --store "$1"`, self(t), t.TempDir()).wait(t).want(t, exitValid, "no runs")
+	clitest.Start(t, "/bin/sh", nil, "-c", `ulimit -n 16; exec "$0" list --store "$1"`, clitest.Self(t), t.TempDir()).Wait(t).Want(t, exitValid, "no runs")
 }
 
 // If the parent process of a run is killed, the run ends as after an interrupt.
@@ -28,40 +28,34 @@ func TestParentKilled(t *testing.T) {
 	if err := p.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the run is judged", func() bool {
+	clitest.Eventually(t, "the run is judged", func() bool {
 		opened, err := store.Open(dir)
 		return err == nil && opened.Complete
 	})
-	do(t, "check", dir).want(t, exitUnknown, "the run was interrupted")
+	do(t, "check", dir).Want(t, exitUnknown, "the run was interrupted")
 }
 
 // If a hunt is killed, its workers end.
 func TestHuntKilled(t *testing.T) {
 	short.Skip(t, "commands that are ended from outside")
-	p := start(t, self(t), nil, "hunt", "raft", "--time-limit", "10h", "--workers", "1", "--store", t.TempDir())
-	hunt := child(t, p.Process.Pid)
-	worker := workerOf(t, hunt)
+	p := clitest.Start(t, clitest.Self(t), nil, "hunt", "raft", "--time-limit", "10h", "--workers", "1", "--store", t.TempDir())
+	hunt := clitest.Child(t, p.Process.Pid)
+	worker := clitest.WorkerOf(t, hunt)
 	if err := syscall.Kill(hunt, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	p.wait(t).want(t, exitFailed, "torture failed: it crashed (signal: killed; out of memory?)")
-	eventually(t, "the worker is gone", func() bool { return syscall.Kill(worker, 0) == syscall.ESRCH || zombie(t, worker) })
-}
-
-func zombie(t *testing.T, pid int) bool {
-	t.Helper()
-	b, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
-	return err != nil || strings.Contains(string(b), ") Z ")
+	p.Wait(t).Want(t, exitFailed, "torture failed: it crashed (signal: killed; out of memory?)")
+	clitest.Eventually(t, "the worker is gone", func() bool { return syscall.Kill(worker, 0) == syscall.ESRCH || clitest.Zombie(t, worker) })
 }
 
 // Signals to the parent, the child and both at once count as one interrupt.
 func TestInterruptedAsOne(t *testing.T) {
 	p, dir := longRun(t, t.TempDir())
-	inner := child(t, p.Process.Pid)
+	inner := clitest.Child(t, p.Process.Pid)
 	for _, pid := range []int{p.Process.Pid, inner, p.Process.Pid} {
 		_ = syscall.Kill(pid, syscall.SIGTERM)
 	}
-	p.wait(t).want(t, exitUnknown, "interrupted: torture cleans up and ends", "UNKNOWN", "run     "+dir)
+	p.Wait(t).Want(t, exitUnknown, "interrupted: torture cleans up and ends", "UNKNOWN", "run     "+dir)
 }
 
 // An interrupt ends any command, also while it waits for input or for an engine.
@@ -91,8 +85,8 @@ func TestInterruptAnything(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := &command{Cmd: exec.Command(self(t), strings.Fields(args)...)}
-		p.Stdin, p.Stdout, p.Stderr = in, &p.out, &p.errs
+		p := &clitest.Command{Cmd: exec.Command(clitest.Self(t), strings.Fields(args)...)}
+		p.Stdin, p.Stdout, p.Stderr = in, &p.Out, &p.Errs
 		p.Env = append(os.Environ(), "DOCKER_HOST=unix://"+deaf.Addr().String())
 		if err := p.Start(); err != nil {
 			t.Fatal(err)
@@ -109,7 +103,7 @@ func TestInterruptAnything(t *testing.T) {
 		if err := p.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
-		p.wait(t).want(t, exitUnknown, "interrupted")
+		p.Wait(t).Want(t, exitUnknown, "interrupted")
 		in.Close()
 		out.Close()
 	}
@@ -127,12 +121,12 @@ func TestNobodyReads(t *testing.T) {
 	}
 	in.Close()
 	defer out.Close()
-	p := &command{Cmd: exec.Command(self(t), "run", "total", "--world", "sim", "--time-limit", "1000h", "--store", t.TempDir())}
-	p.Stdout, p.Stderr = &p.out, out
+	p := &clitest.Command{Cmd: exec.Command(clitest.Self(t), "run", "total", "--world", "sim", "--time-limit", "1000h", "--store", t.TempDir())}
+	p.Stdout, p.Stderr = &p.Out, out
 	if err := p.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if d := p.wait(t); d.code != 128+int(syscall.SIGPIPE) || d.out != "" && !strings.Contains(d.out, "UNKNOWN") {
-		t.Errorf("exit %d\n%s", d.code, d)
+	if d := p.Wait(t); d.Code != 128+int(syscall.SIGPIPE) || d.Stdout != "" && !strings.Contains(d.Stdout, "UNKNOWN") {
+		t.Errorf("exit %d\n%s", d.Code, d)
 	}
 }

@@ -4,12 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // Errors about the command line suggest what the user may have meant.
 func TestSlips(t *testing.T) {
-	t.Setenv("DOCKER_HOST", nowhere)
+	t.Setenv("DOCKER_HOST", clitest.NoEngine)
 	for args, want := range map[string]string{
 		// Commands
 		"rn raft":                `unknown command "rn": did you mean torture run? (see torture --help)`,
@@ -87,9 +88,9 @@ func TestSlips(t *testing.T) {
 		"run total --world sim --nemesis kill,": `--nemesis: nemesis "kill,": the name of a fault is missing next to a comma`,
 	} {
 		d := do(t, strings.Fields(args)...)
-		d.want(t, exitUsage, want)
-		if strings.Contains(d.errors, "strconv") || strings.Contains(d.errors, `\t`) || strings.Count(d.errors, "\n") != 1 {
-			t.Errorf("torture %s: %s", args, d.errors)
+		d.Want(t, exitUsage, want)
+		if strings.Contains(d.Stderr, "strconv") || strings.Contains(d.Stderr, `\t`) || strings.Count(d.Stderr, "\n") != 1 {
+			t.Errorf("torture %s: %s", args, d.Stderr)
 		}
 	}
 }
@@ -107,8 +108,8 @@ func TestBudgetBeyondTheCluster(t *testing.T) {
 		"hunt total --seeds 1 --no-shrink --budget minority": "",
 	} {
 		d := do(t, append(strings.Fields(args), "--time-limit", "1s", "--nemesis", "none", "--store", t.TempDir())...)
-		if noted := strings.Contains(d.errors, "note: --budget"); d.code == exitUsage || noted != (want != "") || !strings.Contains(d.errors, want) {
-			t.Errorf("torture %s: exit code %d, %s", args, d.code, d.errors)
+		if noted := strings.Contains(d.Stderr, "note: --budget"); d.Code == exitUsage || noted != (want != "") || !strings.Contains(d.Stderr, want) {
+			t.Errorf("torture %s: exit code %d, %s", args, d.Code, d.Stderr)
 		}
 	}
 }

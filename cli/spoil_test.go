@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -109,10 +110,10 @@ func TestCheckerPanics(t *testing.T) {
 	short.Skip(t, "targets that break rules")
 	spoil(t, "checker panics")
 	args := []string{"total", "--nemesis", "kill", "--time-limit", "500ms", "--store", t.TempDir()} // vacuous too
-	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).want(t, exitUnknown, "UNKNOWN", "the checker panicked: the checker is wrong", "spoil_test.go")
+	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).Want(t, exitUnknown, "UNKNOWN", "the checker panicked: the checker is wrong", "spoil_test.go")
 	args = append([]string{"hunt", "--seeds", "2", "--workers", "1", "--first", "5"}, args...)
-	do(t, args...).want(t, exitUnknown, "unknown: seed 5: ", "unknown: seed 6: ", "the checker panicked: the checker is wrong")
-	h := decode[hunts.Result](t, do(t, append(args, "--json")...))
+	do(t, args...).Want(t, exitUnknown, "unknown: seed 5: ", "unknown: seed 6: ", "the checker panicked: the checker is wrong")
+	h := clitest.Decode[hunts.Result](t, do(t, append(args, "--json")...))
 	if h.Verdict != checker.Unknown || h.State != store.Complete || len(h.WhyUnknown) != 2 || h.WhyUnknown[1].Seed != 6 || !strings.Contains(h.WhyUnknown[1].Why, "the checker is wrong") {
 		t.Errorf("%+v", h)
 	}
@@ -128,17 +129,17 @@ func TestGeneratorOrRoutePanics(t *testing.T) {
 			runs := t.TempDir()
 			args := []string{"total", "--nemesis", "none", "--time-limit", "5s", "--store", runs}
 			d := do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...)
-			d.want(t, exitFailed, "torture failed: op ", word, "spoil_test.go:")
-			dir := onlyRun(t, runs)
+			d.Want(t, exitFailed, "torture failed: op ", word, "spoil_test.go:")
+			dir := clitest.OnlyRun(t, runs)
 			opened, err := store.Open(dir)
 			if err != nil || !opened.Complete || mistake == "generator panics" && opened.History.Len() < 50 {
 				t.Errorf("opened: %+v, %v", opened, err)
 			}
-			do(t, "list", "--store", runs).want(t, exitValid, "unknown (failed)")
-			if o := decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.State != store.Failed || !strings.Contains(o.Error, word) {
+			do(t, "list", "--store", runs).Want(t, exitValid, "unknown (failed)")
+			if o := clitest.Decode[conduct.Outcome](t, do(t, "check", dir, "--json")); o.State != store.Failed || !strings.Contains(o.Error, word) {
 				t.Errorf("%s, %q", o.State, o.Error)
 			}
-			h := decode[hunts.Result](t, do(t, append([]string{"hunt", "--seeds", "1", "--first", "9", "--json"}, args...)...))
+			h := clitest.Decode[hunts.Result](t, do(t, append([]string{"hunt", "--seeds", "1", "--first", "9", "--json"}, args...)...))
 			if h.Failed != 1 || h.State != store.Failed || h.Verdict != checker.Unknown || len(h.WhyFailed) != 1 || h.WhyFailed[0].Seed != 9 || !strings.Contains(h.WhyFailed[0].Why, word) {
 				t.Errorf("%+v", h)
 			}
@@ -153,15 +154,15 @@ func TestNotDeterministic(t *testing.T) {
 	spoil(t, "clock")
 	store := t.TempDir()
 	args := []string{"total", "--nemesis", "none", "--time-limit", "5s", "--store", store}
-	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).want(t, exitValid)
-	dir := onlyRun(t, store)
+	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).Want(t, exitValid)
+	dir := clitest.OnlyRun(t, store)
 	d := do(t, "replay", dir, "--store", t.TempDir())
-	d.want(t, exitFailed, "torture failed: the replay differs from the run "+dir, "and is now", `"f":"glance"`, "a clock", "UNKNOWN")
-	if strings.Contains(d.out, "VALID") {
-		t.Errorf("a replay of another history:\n%s", d.out)
+	d.Want(t, exitFailed, "torture failed: the replay differs from the run "+dir, "and is now", `"f":"glance"`, "a clock", "UNKNOWN")
+	if strings.Contains(d.Stdout, "VALID") {
+		t.Errorf("a replay of another history:\n%s", d.Stdout)
 	}
 	args = append([]string{"hunt", "--seeds", "1", "--twice", "1"}, args...)
-	do(t, args...).want(t, exitFailed, "failed: seed 0: not deterministic: run twice, op ", `"f":"glance"`)
+	do(t, args...).Want(t, exitFailed, "failed: seed 0: not deterministic: run twice, op ", `"f":"glance"`)
 }
 
 // torture reports a generator that gives two answers to the same question.
@@ -169,8 +170,8 @@ func TestImpureGenerator(t *testing.T) {
 	spoil(t, "impure generator")
 	const said = ": generator Func(broadcast): asked twice at 0s, it first answered "
 	args := []string{"total", "--nemesis", "none", "--time-limit", "5s", "--store", t.TempDir()}
-	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).want(t, exitFailed, "torture failed: op ", said)
-	do(t, append([]string{"hunt", "--seeds", "1", "--twice", "1"}, args...)...).want(t, exitFailed, "failed: seed 0: op ", said)
+	do(t, append([]string{"run", "--world", "sim", "--seed", "1"}, args...)...).Want(t, exitFailed, "torture failed: op ", said)
+	do(t, append([]string{"hunt", "--seeds", "1", "--twice", "1"}, args...)...).Want(t, exitFailed, "failed: seed 0: op ", said)
 }
 
 // A replay reports that it has the same history. For the run of another build it
@@ -179,25 +180,25 @@ func TestReplayOfAnotherBuild(t *testing.T) {
 	short.Skip(t, "targets that break rules")
 	store := t.TempDir()
 	do(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "5s", "--store", store)
-	dir := onlyRun(t, store)
-	do(t, "replay", dir, "--store", t.TempDir()).want(t, exitValid, "note: the history is identical to that of "+dir+", event by event")
+	dir := clitest.OnlyRun(t, store)
+	do(t, "replay", dir, "--store", t.TempDir()).Want(t, exitValid, "note: the history is identical to that of "+dir+", event by event")
 
-	history := strings.SplitAfter(read(t, dir, "history.jsonl"), "\n")
-	put(t, dir+"/history.jsonl", strings.Join(history[:100], ""))
-	put(t, filepath.Join(dir, "result.json"), `{"version":1,"state":"complete"}`) // as if there had never been more
-	do(t, "replay", dir, "--store", t.TempDir()).want(t, exitFailed, "the history had 100 events; now op 100 follows")
-	manifest := read(t, dir, "run.json")
-	put(t, dir+"/run.json", strings.Replace(manifest, conduct.Build(), "another", 1))
-	o := decode[conduct.Outcome](t, do(t, "replay", dir, "--json", "--store", t.TempDir()))
+	history := strings.SplitAfter(clitest.Read(t, dir, "history.jsonl"), "\n")
+	clitest.Put(t, dir+"/history.jsonl", strings.Join(history[:100], ""))
+	clitest.Put(t, filepath.Join(dir, "result.json"), `{"version":1,"state":"complete"}`) // as if there had never been more
+	do(t, "replay", dir, "--store", t.TempDir()).Want(t, exitFailed, "the history had 100 events; now op 100 follows")
+	manifest := clitest.Read(t, dir, "run.json")
+	clitest.Put(t, dir+"/run.json", strings.Replace(manifest, conduct.Build(), "another", 1))
+	o := clitest.Decode[conduct.Outcome](t, do(t, "replay", dir, "--json", "--store", t.TempDir()))
 	if o.Verdict != checker.Valid || o.Repeats == nil || o.Repeats.Identical || !strings.Contains(o.Repeats.Differs, "op 100 follows") {
 		t.Errorf("%s, %+v", o.Verdict, o.Repeats)
 	}
-	do(t, "replay", dir, "--store", t.TempDir()).want(t, exitValid, "note: the history differs from that of "+dir+", which another build of torture recorded: ")
+	do(t, "replay", dir, "--store", t.TempDir()).Want(t, exitValid, "note: the history differs from that of "+dir+", which another build of torture recorded: ")
 
 	// Of a run that was cut short, what there is must be the same.
-	put(t, dir+"/run.json", manifest)
+	clitest.Put(t, dir+"/run.json", manifest)
 	if err := os.Remove(dir + "/result.json"); err != nil {
 		t.Fatal(err)
 	}
-	do(t, "replay", dir, "--store", t.TempDir()).want(t, exitValid, "event by event")
+	do(t, "replay", dir, "--store", t.TempDir()).Want(t, exitValid, "event by event")
 }

@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -30,53 +32,53 @@ func TestPastedCommands(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "my tools"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(self(t), filepath.Join(dir, "my tools", "torture")); err != nil {
+	if err := os.Symlink(clitest.Self(t), filepath.Join(dir, "my tools", "torture")); err != nil {
 		t.Fatal(err)
 	}
 	const program = "'./my tools/torture'"
-	shell := func(command string) done {
+	shell := func(command string) clitest.Result {
 		t.Helper()
 		cmd := exec.Command("sh", "-c", command)
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), envStarted+"=1", "DOCKER_HOST="+nowhere)
+		cmd.Env = append(os.Environ(), envStarted+"=1", "DOCKER_HOST="+clitest.NoEngine)
 		out, err := cmd.CombinedOutput()
 		if cmd.ProcessState == nil {
 			t.Fatal(err)
 		}
-		return done{[]string{command}, cmd.ProcessState.ExitCode(), string(out), ""}
+		return clitest.Result{Args: []string{command}, Code: cmd.ProcessState.ExitCode(), Stdout: string(out)}
 	}
-	printed := func(d done) (commands []string) {
-		commands = regexp.MustCompile(regexp.QuoteMeta(program)+` [^\n]*`).FindAllString(d.out, -1)
-		if strings.Contains(strings.ReplaceAll(d.out, program, ""), " torture ") {
-			t.Errorf("%s names a command that starts otherwise:\n%s", d.args, d)
+	printed := func(d clitest.Result) (commands []string) {
+		commands = regexp.MustCompile(regexp.QuoteMeta(program)+` [^\n]*`).FindAllString(d.Stdout, -1)
+		if strings.Contains(strings.ReplaceAll(d.Stdout, program, ""), " torture ") {
+			t.Errorf("%s names a command that starts otherwise:\n%s", d.Args, d)
 		}
 		return commands
 	}
 
 	found := shell(program + " hunt total --bug local-first --time-limit 5s --seeds 20 --workers 1 --no-shrink --store 'my runs'")
-	found.want(t, exitInvalid, "  invalid: seed ")
+	found.Want(t, exitInvalid, "  invalid: seed ")
 	commands := printed(found)
 	if len(commands) != 2 || !strings.Contains(commands[0], " run total ") || !strings.Contains(commands[1], " replay 'my runs/") {
 		t.Fatalf("%q\n%s", commands, found)
 	}
 	for _, command := range commands {
-		shell(command).want(t, exitInvalid, "total-order")
+		shell(command).Want(t, exitInvalid, "total-order")
 	}
 
 	vacuous := shell(program + " hunt total --time-limit 100ms --nemesis none --seeds 2 --workers 1 --aim '!primaries'")
-	vacuous.want(t, exitVacuous, "vacuous: seed 0", "vacuous: seed 1")
+	vacuous.Want(t, exitVacuous, "vacuous: seed 0", "vacuous: seed 1")
 	if commands = printed(vacuous); len(commands) != 2 {
 		t.Fatalf("%q\n%s", commands, vacuous)
 	}
-	shell(commands[1]).want(t, exitVacuous, "seed 1", "few-operations")
+	shell(commands[1]).Want(t, exitVacuous, "seed 1", "few-operations")
 
 	failed := shell(program + " hunt raft --time-limit 10h --seeds 1 --seed-limit 100ms --workers 1")
-	failed.want(t, exitFailed, "failed: seed 0: not finished after 100ms of real time: raise --seed-limit")
+	failed.Want(t, exitFailed, "failed: seed 0: not finished after 100ms of real time: raise --seed-limit")
 	if commands = printed(failed); len(commands) != 1 || !strings.HasSuffix(commands[0], " run raft --time-limit 10h0m0s --world sim --swarm --seed 0") {
 		t.Errorf("%q\n%s", commands, failed)
 	}
-	shell(program+" list --store none").want(t, exitValid, program+" run breaker --store none makes one")
-	shell(program+" run raft --nope").want(t, exitUsage, "(see "+program+" run raft --help)")
+	shell(program+" list --store none").Want(t, exitValid, program+" run breaker --store none makes one")
+	shell(program+" run raft --nope").Want(t, exitUsage, "(see "+program+" run raft --help)")
 }
 
 // Printed commands begin as the user started torture, not with the word torture.
@@ -94,7 +96,9 @@ func TestNoCommandIsNamedOtherwise(t *testing.T) {
 	}
 	texts := []string{"Long", "Example", "Short"}
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
-		path = filepath.ToSlash(path)
+		if path = filepath.ToSlash(path); path == "../cli/internal/clitest" { // code of tests
+			return fs.SkipDir
+		}
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || stored[strings.TrimPrefix(path, "../")] {
 			return err
 		}
@@ -121,5 +125,26 @@ func TestNoCommandIsNamedOtherwise(t *testing.T) {
 	})
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+// Commands in the files begin as torture was started, like those on the terminal.
+func TestJobFilesNameTheCommand(t *testing.T) {
+	short.Skip(t, "hunts of several seeds")
+	for _, command := range []string{"hunt total --seeds 1 --first 3", "run total --world sim --seed 3"} {
+		dir := t.TempDir()
+		file, summary := filepath.Join(dir, "junit.xml"), filepath.Join(dir, "summary.md")
+		args := append(strings.Fields(command), "--bug", "local-first", "--time-limit", "5s", "--store", dir, "--junit", file, "--summary", summary)
+		a := &app{stdout: io.Discard, stderr: io.Discard, args: args, targets: all.Targets(), program: "./counter"}
+		if code := a.execute(); code != exitInvalid {
+			t.Fatalf("%s: exit code %d", command, code)
+		}
+		for _, path := range []string{file, summary} {
+			text := clitest.Read(t, path)
+			other := regexp.MustCompile(`torture (replay|run total -).*`).FindString(text)
+			if other != "" || !strings.Contains(text, "./counter run total -") || !strings.Contains(text, "./counter replay ") {
+				t.Errorf("%s: found %q in\n%s", command, other, text)
+			}
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
@@ -43,25 +44,25 @@ func TestCleanAsks(t *testing.T) {
 		fmt.Fprint(w, answer)
 	}))
 	defer engine.Close()
-	do := func(t *testing.T, args ...string) done {
-		return start(t, self(t), []string{"DOCKER_HOST=tcp://" + engine.Listener.Addr().String()}, args...).wait(t)
+	do := func(t *testing.T, args ...string) clitest.Result {
+		return clitest.Start(t, clitest.Self(t), []string{"DOCKER_HOST=tcp://" + engine.Listener.Addr().String()}, args...).Wait(t)
 	}
 	d := do(t, "clean")
-	d.want(t, exitValid, "under way  busy\n", "container  dead-lifeline\ncontainer  former-n1\ncontainer  somebodys-n1\n",
+	d.Want(t, exitValid, "under way  busy\n", "container  dead-lifeline\ncontainer  former-n1\ncontainer  somebodys-n1\n",
 		"former: started by another version of torture", "nothing removed", "torture clean --all")
-	if strings.Contains(d.out, "busy-n1") || strings.Contains(d.out, "torture:new") || !strings.Contains(d.out, "image      torture:old\n") {
+	if strings.Contains(d.Stdout, "busy-n1") || strings.Contains(d.Stdout, "torture:new") || !strings.Contains(d.Stdout, "image      torture:old\n") {
 		t.Errorf("want the leftovers without what a run under way has:\n%s", d)
 	}
-	if r := decode[docker.Report](t, do(t, "clean", "--json")); len(r.Containers) != 3 || len(r.UnderWay) != 1 || len(r.Unclear) != 1 {
+	if r := clitest.Decode[docker.Report](t, do(t, "clean", "--json")); len(r.Containers) != 3 || len(r.UnderWay) != 1 || len(r.Unclear) != 1 {
 		t.Errorf("%+v", r)
 	}
-	do(t, "clean", "nosuch", "--store", t.TempDir()).want(t, exitUsage, "there is no run nosuch")
+	do(t, "clean", "nosuch", "--store", t.TempDir()).Want(t, exitUsage, "there is no run nosuch")
 	runs := t.TempDir()
-	put(t, filepath.Join(runs, "run-0", "run.json"), "{}")
-	do(t, "clean", "run-0", "--store", runs).want(t, exitValid, "removed 0 containers")
+	clitest.Put(t, filepath.Join(runs, "run-0", "run.json"), "{}")
+	do(t, "clean", "run-0", "--store", runs).Want(t, exitValid, "removed 0 containers")
 	if n := removed.Load(); n > 0 {
 		t.Errorf("%d things were removed", n)
 	}
 	left = false
-	do(t, "clean").want(t, exitValid, "no runs under way, and no leftovers")
+	do(t, "clean").Want(t, exitValid, "no runs under way, and no leftovers")
 }

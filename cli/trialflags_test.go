@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	systems "github.com/torture-harness/torture/systems/all"
@@ -37,7 +39,7 @@ func TestSharedFlags(t *testing.T) {
 			if code := a.execute(); code != exitValid {
 				t.Fatalf("exit code %d", code)
 			}
-			opened, err := store.Open(onlyRun(t, dir))
+			opened, err := store.Open(clitest.OnlyRun(t, dir))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -92,11 +94,11 @@ func TestRenamedFlags(t *testing.T) {
 		for _, flag := range []string{test.former, test.present} {
 			runs := t.TempDir()
 			common := test.target + " --nemesis none --time-limit 300ms --store " + runs + " " + flag
-			do(t, strings.Fields("run "+common+" --world sim --swarm --seed 3 --rate 1")...).want(t, exitVacuous)
-			if _, value, _ := strings.Cut(test.present, " "); !strings.Contains(read(t, onlyRun(t, runs), store.ReportName), value) {
+			do(t, strings.Fields("run "+common+" --world sim --swarm --seed 3 --rate 1")...).Want(t, exitVacuous)
+			if _, value, _ := strings.Cut(test.present, " "); !strings.Contains(clitest.Read(t, clitest.OnlyRun(t, runs), store.ReportName), value) {
 				t.Errorf("%s %s: the report does not say %s", test.target, flag, value)
 			}
-			opened, err := store.Open(onlyRun(t, runs))
+			opened, err := store.Open(clitest.OnlyRun(t, runs))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -104,8 +106,8 @@ func TestRenamedFlags(t *testing.T) {
 			if got := opened.Manifest.Flags; got[name] != value {
 				t.Errorf("%s %s: run.json has the flags %v", test.target, flag, got)
 			}
-			recorded = append(recorded, read(t, onlyRun(t, runs), store.HistoryName))
-			do(t, strings.Fields("hunt "+common+" --seeds 1 --workers 1 --rate 1")...).want(t, exitVacuous, "torture run "+test.target, " "+test.present+" ")
+			recorded = append(recorded, clitest.Read(t, clitest.OnlyRun(t, runs), store.HistoryName))
+			do(t, strings.Fields("hunt "+common+" --seeds 1 --workers 1 --rate 1")...).Want(t, exitVacuous, "torture run "+test.target, " "+test.present+" ")
 		}
 		if recorded[0] != recorded[1] {
 			t.Errorf("%s: %s and %s give different histories", test.target, test.former, test.present)
@@ -116,21 +118,34 @@ func TestRenamedFlags(t *testing.T) {
 // A misspelt mode does not become the folder of the runs, and every folder can still be named.
 func TestMisspeltMode(t *testing.T) {
 	t.Chdir(t.TempDir())
-	run := func(flags string) done {
+	run := func(flags string) clitest.Result {
 		return do(t, strings.Fields("run idempotency --world sim --nemesis none --time-limit 100ms --rate 1 --seed 1 "+flags)...)
 	}
 	for word, meant := range map[string]string{"atomc": "atomic", "ATOMIC": "atomic", "sede": "memory", "memory": "memory", "non": "none"} {
-		run("--store "+word).want(t, exitUsage, "did you mean --replies "+meant+"?", "--store ./"+word)
+		run("--store "+word).Want(t, exitUsage, "did you mean --replies "+meant+"?", "--store ./"+word)
 	}
-	do(t, "hunt", "idempotency", "--store", "atomc").want(t, exitUsage, "--replies atomic")
-	do(t, "run", "retry", "--schedule", "exponentail").want(t, exitUsage, "--backoff exponential")
-	do(t, "hunt", "retry", "--schedule", "sed").want(t, exitUsage, "its name is now --backoff: want one of exponential, fixed-steps")
+	do(t, "hunt", "idempotency", "--store", "atomc").Want(t, exitUsage, "--replies atomic")
+	do(t, "run", "retry", "--schedule", "exponentail").Want(t, exitUsage, "--backoff exponential")
+	do(t, "hunt", "retry", "--schedule", "sed").Want(t, exitUsage, "its name is now --backoff: want one of exponential, fixed-steps")
 	if left, err := os.ReadDir("."); err != nil || len(left) > 0 {
 		t.Errorf("refused commands have left %v, %v", left, err)
 	}
 	for folder, flags := range map[string]string{"s": "--store s", "atomc": "--store ./atomc", "seeds": "--store seeds --replies none"} {
-		run(flags).want(t, exitVacuous)
-		onlyRun(t, folder)
+		run(flags).Want(t, exitVacuous)
+		clitest.OnlyRun(t, folder)
 	}
-	run("--store atomc").want(t, exitVacuous, "note: --store atomc names a path")
+	run("--store atomc").Want(t, exitVacuous, "note: --store atomc names a path")
+}
+
+// The flags of a user's target keep their names, even if hunt has newer ones with those names.
+func TestTargetKeepsItsFlagNames(t *testing.T) {
+	target, _ := all.Targets().Named("total")
+	for _, name := range []string{"pods", "shard", "known"} {
+		target.Flags = append(slices.Clip(target.Flags), targets.Flag{Name: name, Doc: "of the target", Type: "bool", Default: "false", Values: []string{"false", "true"}})
+	}
+	var out bytes.Buffer
+	args := strings.Fields("hunt total --pods --shard --known --nodes 0")
+	if code := (&app{stdout: &out, stderr: &out, args: args, targets: targets.Catalogue{target}}).execute(); code != exitUsage || !strings.Contains(out.String(), "--nodes 0") {
+		t.Errorf("exit code %d: %s", code, &out)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/short"
@@ -21,12 +22,12 @@ func TestNoRecovery(t *testing.T) {
 	short.Skip(t, "targets that break rules")
 	runs := t.TempDir()
 	d := doOwn(t, "hunt", "unruly", "--bug", "deaf-after-restart", "--nodes", "3", "--nemesis", "kill", "--seeds", "20", "--workers", "1", "--store", runs)
-	d.want(t, exitInvalid, "no-recovery", " is up, but answered none of ", "all faults had ended ", "shrunk to ")
+	d.Want(t, exitInvalid, "no-recovery", " is up, but answered none of ", "all faults had ended ", "shrunk to ")
 	dirs, err := filepath.Glob(filepath.Join(runs, "[^.]*"))
 	if err != nil || len(dirs) != 2 {
 		t.Fatalf("store: %v, %v", dirs, err)
 	}
-	doOwn(t, "replay", dirs[1], "--store", t.TempDir()).want(t, exitInvalid, "no-recovery")
+	doOwn(t, "replay", dirs[1], "--store", t.TempDir()).Want(t, exitInvalid, "no-recovery")
 
 	opened, err := store.Open(dirs[0])
 	if err != nil {
@@ -74,17 +75,17 @@ func TestContract(t *testing.T) {
 		t.Run(bug, func(t *testing.T) {
 			store := t.TempDir()
 			d := doOwn(t, "run", "unruly", "--bug", bug, "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "10s", "--store", store)
-			d.want(t, exitInvalid, append(words, "INVALID  unruly/echo")...)
-			doOwn(t, "shrink", onlyRun(t, store), "--store", store).want(t, exitInvalid, words[0], "shrunk to ")
+			d.Want(t, exitInvalid, append(words, "INVALID  unruly/echo")...)
+			doOwn(t, "shrink", clitest.OnlyRun(t, store), "--store", store).Want(t, exitInvalid, words[0], "shrunk to ")
 		})
 	}
-	doOwn(t, "run", "unruly", "--world", "sim", "--seed", "1", "--store", t.TempDir()).want(t, exitValid)
+	doOwn(t, "run", "unruly", "--world", "sim", "--seed", "1", "--store", t.TempDir()).Want(t, exitValid)
 }
 
 // own runs a command with the tests' own targets in its own process.
-func own(t *testing.T, args ...string) done {
+func own(t *testing.T, args ...string) clitest.Result {
 	t.Helper()
-	return start(t, self(t), []string{envOwn + "=1"}, args...).wait(t)
+	return clitest.Start(t, clitest.Self(t), []string{envOwn + "=1"}, args...).Wait(t)
 }
 
 // endless are flags for runs in which a handler never returns. foundEndless is the
@@ -102,12 +103,12 @@ func TestEndlessHandler(t *testing.T) {
 	store := t.TempDir()
 	// The handler goes on as long as the process: hence one of its own.
 	own(t, slices.Concat([]string{"run", "unruly", "--world", "sim", "--seed", "1"}, endless, []string{store})...).
-		want(t, exitInvalid, "INVALID  unruly/echo", said, foundEndless)
-	dir := onlyRun(t, store)
-	own(t, "check", dir).want(t, exitInvalid, foundEndless)
+		Want(t, exitInvalid, "INVALID  unruly/echo", said, foundEndless)
+	dir := clitest.OnlyRun(t, store)
+	own(t, "check", dir).Want(t, exitInvalid, foundEndless)
 	own(t, "replay", dir, "--times", "3", "--store", t.TempDir()).
-		want(t, exitInvalid, said, "the history is identical to that of "+dir, "1 of 1 replays were invalid", "2 of 3 replays were not started")
-	own(t, "shrink", dir).want(t, exitUsage, "'s Receive hello: a smaller part would not end")
+		Want(t, exitInvalid, said, "the history is identical to that of "+dir, "1 of 1 replays were invalid", "2 of 3 replays were not started")
+	own(t, "shrink", dir).Want(t, exitUsage, "'s Receive hello: a smaller part would not end")
 }
 
 // blockingTarget returns a variant of unruly whose bug "loops" waits for ever, as in a
@@ -143,7 +144,7 @@ func TestEndlessHandlerInHunt(t *testing.T) {
 	short.Skip(t, "commands that are ended from outside")
 	store := t.TempDir()
 	d := own(t, slices.Concat([]string{"hunt", "blocking", "--seeds", "2", "--first", "7", "--workers", "1", "--twice", "1", "--keep-going"}, endless, []string{store})...)
-	d.want(t, exitInvalid, "2 seeds: 0 valid, 2 invalid", "invalid: seed 7: livelock", "invalid: seed 8: livelock", foundEndless, "the run could not be shrunk: ")
+	d.Want(t, exitInvalid, "2 seeds: 0 valid, 2 invalid", "invalid: seed 7: livelock", "invalid: seed 8: livelock", foundEndless, "the run could not be shrunk: ")
 	runs, err := filepath.Glob(filepath.Join(store, "*", "result.json"))
 	if err != nil || len(runs) != 2 {
 		t.Errorf("the store has %v, %v: want both runs", runs, err)
@@ -156,10 +157,10 @@ func TestNodeLogs(t *testing.T) {
 	short.Skip(t, "targets that break rules")
 	store := t.TempDir()
 	d := doOwn(t, "run", "unruly", "--world", "sim", "--seed", "1", "--store", store)
-	if d.want(t, exitValid); strings.Contains(d.out, "logs") {
+	if d.Want(t, exitValid); strings.Contains(d.Stdout, "logs") {
 		t.Errorf("a simulated node has no log, and the run says:\n%s", d)
 	}
-	dir := onlyRun(t, store)
+	dir := clitest.OnlyRun(t, store)
 	healthy := `{"level":"info","msg":"booting","life":1}` + "\n" + `{"level":"warn","msg":"cut off a torn record","offset":8}` + "\n"
 	for line, said := range map[string]string{
 		"": "",
@@ -168,19 +169,19 @@ func TestNodeLogs(t *testing.T) {
 		"WARNING: DATA RACE":                       "WARNING: DATA RACE",
 		"unruly: gave up on n3":                    "unruly: gave up on n3",
 	} {
-		put(t, filepath.Join(dir, "nodes", "n1", "log"), healthy)
-		put(t, filepath.Join(dir, "nodes", "n2", "log"), healthy+line+"\n"+healthy)
+		clitest.Put(t, filepath.Join(dir, "nodes", "n1", "log"), healthy)
+		clitest.Put(t, filepath.Join(dir, "nodes", "n2", "log"), healthy+line+"\n"+healthy)
 		d := doOwn(t, "check", dir)
 		if line == "" {
-			d.want(t, exitValid, "the logs of 2 nodes")
+			d.Want(t, exitValid, "the logs of 2 nodes")
 			continue
 		}
-		d.want(t, exitInvalid, "log-pattern", "n2, line 3 of its log: "+said)
+		d.Want(t, exitInvalid, "log-pattern", "n2, line 3 of its log: "+said)
 	}
 	// A log that cannot be read is not one that was.
 	if err := os.Remove(filepath.Join(dir, "nodes", "n2", "log")); err != nil {
 		t.Fatal(err)
 	}
-	put(t, filepath.Join(dir, "nodes", "n2", "log", "x"), "")
-	doOwn(t, "check", dir).want(t, exitUnknown, "a node's log cannot be read")
+	clitest.Put(t, filepath.Join(dir, "nodes", "n2", "log", "x"), "")
+	doOwn(t, "check", dir).Want(t, exitUnknown, "a node's log cannot be read")
 }

@@ -67,9 +67,9 @@ func TestBadUse(t *testing.T) {
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			d := do(t, append(strings.Fields(test.args), "--store", store)...)
-			d.want(t, exitUsage, test.want...)
-			if d.out != "" {
-				t.Errorf("stdout: %s", d.out)
+			d.Want(t, exitUsage, test.want...)
+			if d.Stdout != "" {
+				t.Errorf("stdout: %s", d.Stdout)
 			}
 		})
 	}

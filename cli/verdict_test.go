@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -22,14 +23,14 @@ import (
 // targets show prints it.
 func TestMinOps(t *testing.T) {
 	args := []string{"run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "500ms", "--store", t.TempDir()}
-	do(t, args...).want(t, exitVacuous, "want 100")
-	do(t, "targets", "show", "total").want(t, exitValid, "vacuous below 100 operations, in containers 20", "So many operations must succeed in the whole run")
+	do(t, args...).Want(t, exitVacuous, "want 100")
+	do(t, "targets", "show", "total").Want(t, exitValid, "vacuous below 100 operations, in containers 20", "So many operations must succeed in the whole run")
 	sound := total.Target
 	t.Cleanup(func() { total.Target = sound })
 	total.Target.Workloads = slices.Clone(sound.Workloads)
 	total.Target.Workloads[0].MinOps = targets.MinOps{Sim: 7, Containers: 3}
-	do(t, args...).want(t, exitValid, "VALID")
-	do(t, "targets", "show", "total").want(t, exitValid, "vacuous below 7 operations, in containers 3")
+	do(t, args...).Want(t, exitValid, "VALID")
+	do(t, "targets", "show", "total").Want(t, exitValid, "vacuous below 7 operations, in containers 3")
 }
 
 // The terminal, result.json and the report say what was checked, and what was not.
@@ -39,23 +40,23 @@ func TestResultsTellWhatWasChecked(t *testing.T) {
 		for _, w := range target.WorkloadNames() {
 			store := t.TempDir()
 			d := do(t, "run", target.Name, "--workload", w, "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "5s", "--store", store)
-			d.want(t, exitValid, "\nchecked:\n  ")
-			dir := onlyRun(t, store)
+			d.Want(t, exitValid, "\nchecked:\n  ")
+			dir := clitest.OnlyRun(t, store)
 			var kept struct {
 				Version int
 				Result  checker.Result
 			}
-			if err := json.Unmarshal([]byte(read(t, dir, "result.json")), &kept); err != nil {
+			if err := json.Unmarshal([]byte(clitest.Read(t, dir, "result.json")), &kept); err != nil {
 				t.Fatal(err)
 			}
-			r, page := kept.Result, read(t, dir, "report.html")
+			r, page := kept.Result, clitest.Read(t, dir, "report.html")
 			if kept.Version != 1 || len(r.Checked) < 3 {
 				t.Errorf("%s %s: version %d, checked %q", target.Name, w, kept.Version, r.Checked)
 			}
-			text := strings.Join(strings.Fields(d.out), " ")
+			text := strings.Join(strings.Fields(d.Stdout), " ")
 			for _, phrase := range slices.Concat(r.Checked, r.Unchecked) {
 				if !strings.Contains(text, phrase) || !strings.Contains(page, strings.ReplaceAll(phrase, "'", "&#39;")) {
-					t.Errorf("%s %s: %q is not on the terminal, or not in the report:\n%s", target.Name, w, phrase, d.out)
+					t.Errorf("%s %s: %q is not on the terminal, or not in the report:\n%s", target.Name, w, phrase, d.Stdout)
 				}
 			}
 		}
@@ -66,8 +67,8 @@ func TestResultsTellWhatWasChecked(t *testing.T) {
 func TestAnomaliesOnce(t *testing.T) {
 	store := t.TempDir()
 	do(t, "run", "total", "--world", "sim", "--seed", "1", "--bug", "local-first", "--nemesis", "delay", "--time-limit", "5s", "--store", store)
-	text := read(t, onlyRun(t, store), "result.json")
-	o := decode[conduct.Outcome](t, done{out: text})
+	text := clitest.Read(t, clitest.OnlyRun(t, store), "result.json")
+	o := clitest.Decode[conduct.Outcome](t, clitest.Result{Stdout: text})
 	seen := map[string]bool{}
 	for _, a := range o.Result.Anomalies {
 		line := string(mustJSON(t, a.Why))
@@ -96,24 +97,24 @@ func mustJSON(t *testing.T, v any) []byte {
 // All field names in JSON output are in kebab-case.
 func TestJSONCase(t *testing.T) {
 	short.Skip(t, "repeated checks of whole runs")
-	t.Setenv("DOCKER_HOST", nowhere)
+	t.Setenv("DOCKER_HOST", clitest.NoEngine)
 	store := t.TempDir()
 	run := do(t, "run", "total", "--world", "sim", "--seed", "3", "--bug", "local-first", "--time-limit", "10s", "--nemesis", "kill,delay", "--store", store, "--json")
-	dir := decode[conduct.Outcome](t, run).Run
+	dir := clitest.Decode[conduct.Outcome](t, run).Run
 	texts := map[string]string{
-		"run":          run.out,
-		"run.json":     read(t, dir, "run.json"),
-		"result.json":  read(t, dir, "result.json"),
-		"list":         do(t, "list", "--store", store, "--json").out,
-		"replay":       do(t, "replay", dir, "--store", store, "--json").out,
-		"shrink":       do(t, "shrink", dir, "--json").out,
-		"hunt":         do(t, "hunt", "total", "--seeds", "2", "--time-limit", "1s", "--store", store, "--json").out,
-		"selftest":     do(t, "selftest", "total", "--within", "5", "--json").out,
-		"targets":      do(t, "targets", "--json").out,
-		"targets show": do(t, "targets", "show", "primary", "--json").out,
-		"doctor":       do(t, "doctor", "--json").out,
-		"prune":        do(t, "prune", "--keep", "9", "--store", store, "--json").out,
-		"check FILE":   do(t, "check", filepath.Join(dir, "history.jsonl"), "--checker", "stats", "--json").out,
+		"run":          run.Stdout,
+		"run.json":     clitest.Read(t, dir, "run.json"),
+		"result.json":  clitest.Read(t, dir, "result.json"),
+		"list":         do(t, "list", "--store", store, "--json").Stdout,
+		"replay":       do(t, "replay", dir, "--store", store, "--json").Stdout,
+		"shrink":       do(t, "shrink", dir, "--json").Stdout,
+		"hunt":         do(t, "hunt", "total", "--seeds", "2", "--time-limit", "1s", "--store", store, "--json").Stdout,
+		"selftest":     do(t, "selftest", "total", "--within", "5", "--json").Stdout,
+		"targets":      do(t, "targets", "--json").Stdout,
+		"targets show": do(t, "targets", "show", "primary", "--json").Stdout,
+		"doctor":       do(t, "doctor", "--json").Stdout,
+		"prune":        do(t, "prune", "--keep", "9", "--store", store, "--json").Stdout,
+		"check FILE":   do(t, "check", filepath.Join(dir, "history.jsonl"), "--checker", "stats", "--json").Stdout,
 	}
 	kebab := regexp.MustCompile(`^[a-z0-9.]+([-+][a-z0-9.]+)*(:.*)?$`) // + joins roles: primary+replica
 	for name, text := range texts {
@@ -145,13 +146,13 @@ func TestJSONCase(t *testing.T) {
 func TestHeartbeat(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "the progress of long commands")
-	d := apart(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "1000000", "--for", "3s", "--heartbeat", "300ms", "--workers", "1", "--store", t.TempDir())
-	beats := regexp.MustCompile(`(?m)^\d+ of 1000000 seeds: \d+ valid, .*, [123]s left$`).FindAllString(d.errors, -1)
+	d := clitest.Run(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "1000000", "--for", "3s", "--heartbeat", "300ms", "--workers", "1", "--store", t.TempDir())
+	beats := regexp.MustCompile(`(?m)^\d+ of 1000000 seeds: \d+ valid, .*, [123]s left$`).FindAllString(d.Stderr, -1)
 	if len(beats) < 2 {
 		t.Errorf("%d heartbeats:\n%s", len(beats), d)
 	}
-	d = apart(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "2", "--heartbeat", "0", "--store", t.TempDir())
-	if n := strings.Count(d.errors, "\n"); n != 1 {
+	d = clitest.Run(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "2", "--heartbeat", "0", "--store", t.TempDir())
+	if n := strings.Count(d.Stderr, "\n"); n != 1 {
 		t.Errorf("%d lines on stderr, want one:\n%s", n, d)
 	}
 	if elapsed := progressText(&hunt.Tally{Asked: 10, Seeds: 4, Elapsed: 2 * time.Second}, 0); !strings.Contains(elapsed, "4 of 10 seeds: ") || !strings.HasSuffix(elapsed, ", 3s left") {

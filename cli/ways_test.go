@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/run/conduct"
@@ -34,35 +35,35 @@ func TestOneAnswerOfARun(t *testing.T) {
 		for seed := 1; seed <= *waysSeeds; seed++ {
 			runs, out := t.TempDir(), t.TempDir()
 			ran := do(t, append(strings.Fields(fmt.Sprintf("run %s --world sim --time-limit 2s --seed %d --store", test.run, seed)), runs)...)
-			dir := onlyRun(t, runs)
-			do(t, "check", dir).want(t, ran.code)
-			check := func(args ...string) done {
+			dir := clitest.OnlyRun(t, runs)
+			do(t, "check", dir).Want(t, ran.Code)
+			check := func(args ...string) clitest.Result {
 				if test.model != "" {
 					args = append(args, "--model", test.model)
 				}
 				return do(t, append([]string{"check", "--json", "--store", out}, args...)...)
 			}
 			asFile := check(filepath.Join(dir, "history.jsonl"))
-			t.Logf("%s: the run exits with %d, its history with %d", test.run, ran.code, asFile.code)
-			if ran.code == 0 && asFile.code != 0 || asFile.code == 1 && ran.code != 1 {
+			t.Logf("%s: the run exits with %d, its history with %d", test.run, ran.Code, asFile.Code)
+			if ran.Code == 0 && asFile.Code != 0 || asFile.Code == 1 && ran.Code != 1 {
 				t.Errorf("%s, seed %d: the file is worse than the run:\n%s%s", test.run, seed, ran, asFile)
 			}
 			says := []string{filecheck.RestOfRun}
-			if asFile.code != ran.code {
-				says = append(says, "the run's own verdict, which is "+strings.Fields(ran.out)[0])
+			if asFile.Code != ran.Code {
+				says = append(says, "the run's own verdict, which is "+strings.Fields(ran.Stdout)[0])
 			}
-			asFile.want(t, asFile.code, says...)
+			asFile.Want(t, asFile.Code, says...)
 			if test.model != "" {
-				check(dir, "--classify").want(t, asFile.code, says...)
+				check(dir, "--classify").Want(t, asFile.Code, says...)
 			}
 			for _, name := range []string{"h.edn", "h.json", "h.jsonl"} {
 				file := filepath.Join(out, name)
-				if d := do(t, "convert", dir, file); strings.Contains(d.errors, "may be valid") != (ran.code != 0) {
-					t.Errorf("%s, seed %d: the run exits with %d, and convert says %q", test.run, seed, ran.code, d.errors)
+				if d := do(t, "convert", dir, file); strings.Contains(d.Stderr, "may be valid") != (ran.Code != 0) {
+					t.Errorf("%s, seed %d: the run exits with %d, and convert says %q", test.run, seed, ran.Code, d.Stderr)
 				}
-				check(file).want(t, asFile.code, filecheck.RestOfRun)
+				check(file).Want(t, asFile.Code, filecheck.RestOfRun)
 				if test.model != "" {
-					check(file, "--classify").want(t, asFile.code, filecheck.RestOfRun)
+					check(file, "--classify").Want(t, asFile.Code, filecheck.RestOfRun)
 				}
 			}
 		}
@@ -72,7 +73,7 @@ func TestOneAnswerOfARun(t *testing.T) {
 // The history of each workload of real systems is asked the question of its run: in the run's
 // directory, as a copy, converted and classified. No prefix of a valid one is invalid.
 func TestOneAnswerOfEachWorkload(t *testing.T) {
-	folder := releasedRuns(t, "d8e3c38")
+	folder := clitest.ReleasedRuns(t, "d8e3c38")
 	if err := os.CopyFS(folder, os.DirFS("testdata/602fde86")); err != nil {
 		t.Fatal(err)
 	}
@@ -101,10 +102,10 @@ func TestOneAnswerOfEachWorkload(t *testing.T) {
 // testWaysOf compares the verdict of the run in dir, which has this model, with those of its history.
 func testWaysOf(t *testing.T, dir, model string) {
 	out := t.TempDir()
-	check := func(args ...string) done {
+	check := func(args ...string) clitest.Result {
 		return do(t, append([]string{"check", "--json", "--store", out}, args...)...)
 	}
-	withModel := func(args ...string) done {
+	withModel := func(args ...string) clitest.Result {
 		if model != "" {
 			args = append(args, "--model", model)
 		}
@@ -112,9 +113,9 @@ func testWaysOf(t *testing.T, dir, model string) {
 	}
 	ran, file := check(dir), filepath.Join(dir, "history.jsonl.zst")
 	inPlace := check(file)
-	inPlace.want(t, ran.code, "as in the run's workload")
-	ofRun := decode[conduct.Outcome](t, ran).Result.Checked
-	for _, rule := range decode[filecheck.Result](t, inPlace).Checked {
+	inPlace.Want(t, ran.Code, "as in the run's workload")
+	ofRun := clitest.Decode[conduct.Outcome](t, ran).Result.Checked
+	for _, rule := range clitest.Decode[filecheck.Result](t, inPlace).Checked {
 		if !slices.ContainsFunc(ofRun, func(own string) bool { return strings.HasPrefix(own, rule) }) {
 			t.Errorf("the file is checked for %q, but the run for %q", rule, ofRun)
 		}
@@ -126,28 +127,28 @@ func testWaysOf(t *testing.T, dir, model string) {
 		}
 		return filepath.Join(out, name)
 	}
-	copies := []string{create("copy.jsonl.zst", read(t, file)), filepath.Join(out, "h.edn"), filepath.Join(out, "h.jsonl")}
+	copies := []string{create("copy.jsonl.zst", clitest.Read(t, file)), filepath.Join(out, "h.edn"), filepath.Join(out, "h.jsonl")}
 	for _, converted := range copies[1:] {
-		do(t, "convert", dir, converted).want(t, exitValid)
+		do(t, "convert", dir, converted).Want(t, exitValid)
 	}
 	for _, path := range copies {
-		withModel(path).want(t, ran.code)
-		if guessed := check(path); guessed.code != ran.code {
-			guessed.want(t, guessed.code, "the run's own guarantee, which may be")
+		withModel(path).Want(t, ran.Code)
+		if guessed := check(path); guessed.Code != ran.Code {
+			guessed.Want(t, guessed.Code, "the run's own guarantee, which may be")
 		}
 	}
 	for _, path := range []string{dir, file, copies[1]} {
-		if d := withModel(path, "--classify"); !strings.Contains(d.errors, "no order of models") {
-			d.want(t, ran.code)
+		if d := withModel(path, "--classify"); !strings.Contains(d.Stderr, "no order of models") {
+			d.Want(t, ran.Code)
 		}
 	}
 
-	if ran.code != exitValid {
+	if ran.Code != exitValid {
 		return
 	}
-	lines := strings.SplitAfter(read(t, copies[2]), "\n")
+	lines := strings.SplitAfter(clitest.Read(t, copies[2]), "\n")
 	for _, percent := range []int{25, 50, 75, 98} {
 		prefix := create("prefix.jsonl", strings.Join(lines[:len(lines)*percent/100], ""))
-		withModel(prefix).want(t, exitUnknown, "the history is incomplete")
+		withModel(prefix).Want(t, exitUnknown, "the history is incomplete")
 	}
 }

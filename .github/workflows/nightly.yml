@@ -149,13 +149,13 @@ jobs:
           - name: manual
             command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/repotest -v -timeout 100m -run Manual
           - name: defects
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestVault -skip CrashPoints
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli/internal/containertest -v -timeout 100m -run TestVault -skip CrashPoints
           - name: clocks
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestSkewedClocks
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli/internal/containertest -v -timeout 100m -run TestSkewedClocks
           - name: hunts
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHunts -skip FindDefects -vault.clusters 1
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli/internal/containertest -v -timeout 100m -run TestHunts -skip FindDefects -vault.clusters 1
           - name: hunted-defects
-            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli -v -timeout 100m -run TestHuntsFindDefects -vault.clusters 1
+            command: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli/internal/containertest -v -timeout 100m -run TestHuntsFindDefects -vault.clusters 1
           - name: platforms
             command: make platforms
           - name: kubernetes

@@ -70,8 +70,11 @@ var layers = [][]selector{
 	{"run/matrix"},
 	{"cli", root},
 	{"cmd"},
-	{"internal/testaid"},
+	{"internal/testaid " + cliTestAid},
 }
+
+// cliTestAid has the code that the tests of commands share. Like a test, it may import every package.
+const cliTestAid selector = "cli/internal/clitest"
 
 // componentOf returns the component of a package and its layer. The component is "" if layers lacks it.
 func componentOf(path string) (component selector, layer int) {
@@ -155,6 +158,9 @@ func wrongImports(path string, imports []string) (wrong []string) {
 	component, layer := componentOf(path)
 	if component == "" {
 		return []string{path + " has no place among the layers of deps_test.go"}
+	}
+	if cliTestAid.has(path) {
+		return nil
 	}
 	for _, imp := range imports {
 		for _, l := range loans {

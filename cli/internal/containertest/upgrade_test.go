@@ -1,0 +1,61 @@
+//go:build unix
+
+package containertest
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
+)
+
+func TestContainerUpgrade(t *testing.T) {
+	clitest.Engine(t)
+	program, err := clitest.Static()
+	if err != nil {
+		t.Fatal(err)
+	}
+	executable, image := strangertest.Build(t)
+	s := strangers{program, executable + " client", image, make(chan struct{}, 2)}
+	// flags returns those of a run whose nodes and whose job have these commands in their next version.
+	flags := func(t *testing.T, node, job, limit string) []string {
+		file := clitest.Write(t, "compose.yaml", fmt.Sprintf(`services:
+  store:
+    image: %s
+    deploy: {replicas: 2}
+    x-torture:
+      alive: {send: '{"do":"ping"}', want: pong}
+      upgrade: {command: %s, environment: {DB_PASSWORD: MadeUp-next}}
+  migrate: {image: %[1]s, command: -h, x-torture: {treat: job, upgrade: {command: %[3]s}}}
+`, image, node, job))
+		return []string{"--compose", file, "--nemesis", "upgrade", "--interval", "200ms", "--time-limit", limit, "--json"}
+	}
+	s.part(t, "compatible", func(t *testing.T) {
+		d, _, dir := s.judge(t, flags(t, "-tell=/dev/null node", "-h", "24s")...)
+		d.Want(t, clitest.ExitValid, "the old cluster (", "the mixed cluster (", "the new cluster (")
+		shared := filepath.Join(t.TempDir(), "shared")
+		clitest.Start(t, program, nil, "share", dir, shared).Wait(t).Want(t, clitest.ExitValid)
+		if found := clitest.PasswordsIn(t, shared); found != nil || clitest.PasswordsIn(t, filepath.Join(dir, "nodes")) == nil {
+			t.Errorf("want the password in the nodes' logs, and not in the shared copy, which has %q", found)
+		}
+		clitest.Start(t, program, nil, "check", shared).Wait(t).Want(t, clitest.ExitValid, "the mixed cluster (")
+	})
+	s.part(t, "unfinished", func(t *testing.T) {
+		d, _, _ := s.judge(t, flags(t, "node", "-h", "2s")...)
+		d.Want(t, clitest.ExitVacuous, "the upgrade did not reach")
+	})
+	s.part(t, "failed migration", func(t *testing.T) {
+		d, _, _ := s.judge(t, flags(t, "node", "-defect=schema", "3s")...)
+		d.Want(t, clitest.ExitVacuous, "job migrate: its next version ended with exit code 1", `unknown defect`)
+	})
+	// The next version looks for its data in another file. Each version alone is correct.
+	s.part(t, "controls", func(t *testing.T) {
+		file := clitest.Write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, x-torture: {upgrade: {command: -log /data/new}}}}", image))
+		d, _, dir := s.judge(t, "--compose", file, "--nemesis", "upgrade", "--time-limit", "3s", "--json")
+		d.Want(t, clitest.ExitInvalid, "lost")
+		s.alone(func() { d = clitest.Start(t, program, nil, "shrink", dir, "--limit", "90s").Wait(t) })
+		d.Want(t, clitest.ExitInvalid, "for the upgrade to", "old version alone passed", "new version alone passed", "likely cause")
+	})
+}

@@ -1,0 +1,10 @@
+// Package externaltest tests runs and soaks of a system that already runs (--at), on loopback.
+package externaltest
+
+import (
+	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest/astorture"
+)
+
+func TestMain(m *testing.M) { astorture.Main(m) }

@@ -1,0 +1,9 @@
+package interimcheck_test
+
+import (
+	"testing"
+
+	"github.com/torture-harness/torture/cli/internal/clitest/astorture"
+)
+
+func TestMain(m *testing.M) { astorture.Main(m) }
