@@ -193,17 +193,17 @@ func (p *Probe) improves() bool {
 	return latest.share() < earlier.share() && latest.differs(earlier, proven)
 }
 
-// improvedByDeadline reports whether those of calls that began after the system's time was up fail less often than the others.
-func (p *Probe) improvedByDeadline(calls []call) bool {
+// improvedByDeadline reports whether the calls in a scope fail less often after the system's time was up than before.
+func (p *Probe) improvedByDeadline(calls []call, in scope) bool {
 	var early, late sample
 	for _, c := range calls {
 		if c.began < p.due {
-			early.add(scope{}, p.failed(c))
+			early.add(c.cell(), p.failed(c))
 		} else {
-			late.add(scope{}, p.failed(c))
+			late.add(c.cell(), p.failed(c))
 		}
 	}
-	before, after := early.of(scope{}), late.of(scope{})
+	before, after := early.of(in), late.of(in)
 	return after.share() < before.share() && after.differs(before, likely)
 }
 

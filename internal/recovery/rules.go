@@ -55,11 +55,6 @@ func (p *Probe) starved(late []call) (worst loss) {
 // late is nil, those calls must do so too. Of several scopes it returns the widest, unless a narrower one fails far more often.
 func (p *Probe) degraded(calls, late []call) (worst loss) {
 	now, end, worstExcess := sampleOf(calls, p.failed), sampleOf(late, p.failed), 0.0
-	// An outage that ended before the deadline proves nothing. If calls include one, the late calls must prove the loss alone.
-	lateOdds := float64(likely)
-	if late != nil && p.improvedByDeadline(calls) {
-		lateOdds = proven
-	}
 	for _, in := range now.scopes() {
 		r, expected := now.of(in), p.before.expected(in, now)
 		if r.all < attemptsMin || r.share()-r.noise() < expected.tolerated() ||
@@ -70,6 +65,12 @@ func (p *Probe) degraded(calls, late []call) (worst loss) {
 		short := len(p.start) < baselineMin || expected.all < attemptsMin // such a baseline cannot excuse failures
 		if short || r.differs(expected, likely) {
 			found.odds = likely
+		}
+		// An outage that ended before the deadline proves nothing. If calls include one, the late calls must prove the loss alone.
+		// A narrow scope may have too few calls to show an outage of the whole system.
+		lateOdds := float64(likely)
+		if late != nil && (p.improvedByDeadline(calls, in) || p.improvedByDeadline(calls, scope{})) {
+			lateOdds = proven
 		}
 		for _, b := range []baseline{p.calm, p.before} {
 			differs := func(s sample, odds float64) bool {
