@@ -12,7 +12,7 @@ type BreakerCall struct {
 // BreakerResult records that a call has ended.
 type BreakerResult struct {
 	ID      string        `json:"id" want:"nonzero"`                 // the name of the call
-	OK      bool          `json:"ok" want:"default"`                 // whether it succeeded
+	OK      bool          `json:"ok" want:"default"`                 // whether it succeeded; false if it is missing
 	Ignored bool          `json:"ignored,omitempty" want:"optional"` // optional: true if the result does not count, as it says nothing about the dependency
 	At      time.Duration `json:"at" want:"default"`                 // optional: the breaker's monotonic clock
 }

@@ -177,7 +177,7 @@ func (r *Reader) fill(b *buffer, i int) (err error) {
 		b.fields[k].text = nil
 	}
 	jsontext.Members(r.h.Value(i), func(name, text []byte) bool {
-		if f := b.field(name); f != nil && (f.text == nil || !jsontext.Null(text)) {
+		if f := b.field(name); f != nil && (f.alias == "" || !jsontext.Null(text)) {
 			if f.text != nil && f.alias == "" && !f.unjudged && !bytes.Equal(f.text, text) {
 				err = r.wrong(i, f, "given once")
 			}

@@ -73,7 +73,8 @@ func (s *scene) leadUp() []Sentence {
 func (t *trace) findSubject() string {
 	s := t.scene
 	t.ids = slices.Concat(fact.IDs.In(s.Facts), fact.Shards.In(s.Facts), s.fields(s.protocol.idField))
-	t.key = cmp.Or(s.Key, bare(s.h.Key(s.last)), s.field(s.last, "key"))
+	unescaped := decode[string](json.RawMessage(`"` + s.Key + `"`)) // the key of an anomaly keeps its escapes
+	t.key = cmp.Or(unescaped, s.Key, bare(s.h.Key(s.last)), s.field(s.last, "key"))
 	if is[record.RaftLeader](s, s.last) && s.Kind != "overlapping-leases" || is[record.RaftVote](s, s.last) || is[record.RaftVoted](s, s.last) {
 		t.terms = s.fields("term")
 	}

@@ -67,6 +67,7 @@ func Ignores(t *testing.T, pid int, s syscall.Signal) bool {
 	return false
 }
 
+// Zombie reports whether a process has ended, also if its parent has already reaped it.
 func Zombie(t *testing.T, pid int) bool {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
