@@ -201,6 +201,21 @@ func TestSlowRecoveryUnderLoadIsNoAnomaly(t *testing.T) {
 	}
 }
 
+// Each client is busy, so a request follows at once on the answer that shows the improvement and moves the probe's end.
+func TestSaturatedApplicationThatRecoversLateIsValid(t *testing.T) {
+	o := newApplicationRun(1, killDB).at(t, func(w *applicationWorld, op histories.Op) reply {
+		r := correct(w, op)
+		if w.healed > 0 && w.now < w.healed.Add(10*time.Second) {
+			r = unavailable
+		}
+		r.after = 400 * time.Millisecond
+		return r
+	})
+	if o.Verdict != checker.Valid {
+		t.Error(o)
+	}
+}
+
 // flakyRun returns a run of an application that fails every tenth request. After a cure, it fails all requests for
 // 45 s, and then tenthsAfter of ten.
 func flakyRun(t *testing.T, seed uint64, tenthsAfter int) outcome {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faultkind"
@@ -154,7 +155,9 @@ func (r applicationRun) at(t *testing.T, d design) outcome {
 		w.replicas[node], w.roles = replica{}, append(w.roles, histories.Player{Node: node, Declared: tr.Cast[i].Role})
 	}
 	var ops histories.Builder
-	if err := run.Loop(loadend.When(t.Context(), r.due), tr.Plan(0), &applicationWorld{world: w, design: d}, ops.Add); err != nil {
+	plan := tr.Plan(0)
+	plan.Generator = askedTwice{t, plan.Generator}
+	if err := run.Loop(loadend.When(t.Context(), r.due), plan, &applicationWorld{world: w, design: d}, ops.Add); err != nil {
 		t.Fatal(err)
 	}
 	h := ops.History()
@@ -167,4 +170,25 @@ func (o outcome) lasted() time.Duration { return o.history.Time(o.history.Len() 
 // lists reports whether one of the phrases contains text.
 func lists(phrases []string, text string) bool {
 	return slices.ContainsFunc(phrases, func(p string) bool { return strings.Contains(p, text) })
+}
+
+// askedTwice fails the test if g changes an answer. The run's loop would fail too, but it repeats only some of its questions.
+type askedTwice struct {
+	t *testing.T
+	g generators.Generator
+}
+
+func (a askedTwice) Op(ctx generators.Context) (*generators.Op, generators.Generator, histories.Time) {
+	op, rest, at, err := generators.AskTwice(a.g, ctx)
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	if rest == nil {
+		return op, nil, at
+	}
+	return op, askedTwice{a.t, rest}, at
+}
+
+func (a askedTwice) Update(ctx generators.Context, ev generators.Op) generators.Generator {
+	return askedTwice{a.t, generators.Tell(a.g, ctx, ev)}
 }

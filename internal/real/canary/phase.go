@@ -145,14 +145,15 @@ func (g *probing) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	if g.phase.begun {
 		probe = g.phase.account.Canaries
 	}
+	decided := probe.Decided() // it may move the end, which must be the same if Op is called again
 	if probe != nil {
 		end = probe.Until()
 	}
 	nodeFailed := slices.ContainsFunc(ctx.Roles(), func(n histories.Player) bool { return n.Failed && !n.Damaged })
 	switch {
-	case g.work == nil, nodeFailed, probe != nil && ctx.Time >= end, probe.Decided() && ctx.AllFree():
+	case g.work == nil, nodeFailed, probe != nil && ctx.Time >= end, decided && ctx.AllFree():
 		return nil, nil, 0
-	case probe.Decided(): // a request in flight may yet change that
+	case decided: // a request in flight may yet change that
 		return nil, g, 0
 	}
 	op, next, at := g.request(ctx)
