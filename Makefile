@@ -9,7 +9,7 @@ TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
-.PHONY: help build run test quick lint lint-python lint-page selftest containers containers-docker containers-cli platforms compare recall release release-check
+.PHONY: help build run test test-long quick lint lint-python lint-page selftest containers containers-docker containers-cli platforms compare recall release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -21,7 +21,11 @@ build: ## build ./torture
 run: build ## build, and test raft: in containers if a Docker Engine answers, else in the simulator
 	./torture run raft
 
-test: ## all tests that need no containers
+test: ## test all packages, without containers, long searches and most runs in real time
+	go $(TEST) -short ./...
+	go -C examples $(TEST) -short ./...
+
+test-long: ## all tests that need no containers
 	go $(TEST) ./...
 	go -C examples $(TEST) ./...
 

@@ -180,6 +180,7 @@ func TestReleasedShrink(t *testing.T) {
 
 // The stored runs of released revisions keep their verdicts in a copy.
 func TestShareReleasedRuns(t *testing.T) {
+	short.Skip(t, "the runs of released revisions")
 	t.Parallel()
 	manifests, _ := filepath.Glob("testdata/*/*/" + store.ManifestName)
 	shared := 0

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
@@ -24,6 +25,7 @@ var waysSeeds = flag.Int("ways.seeds", 1, "seeds of each run in TestOneAnswerOfA
 // A run has one verdict, also if its directory is checked again. Its history as a file, converted or
 // classified, has one answer too, and says that it is not the verdict of the run.
 func TestOneAnswerOfARun(t *testing.T) {
+	short.Skip(t, "repeated checks of whole runs")
 	for _, test := range []struct{ run, model string }{
 		{"raft --nemesis none", "linearizable"},
 		{"raft --workload append --nemesis none", "strict-serializable"},
@@ -73,6 +75,7 @@ func TestOneAnswerOfARun(t *testing.T) {
 // The history of each workload of real systems is asked the question of its run: in the run's
 // directory, as a copy, converted and classified. No prefix of a valid one is invalid.
 func TestOneAnswerOfEachWorkload(t *testing.T) {
+	short.Skip(t, "repeated checks of whole runs")
 	folder := clitest.ReleasedRuns(t, "d8e3c38")
 	if err := os.CopyFS(folder, os.DirFS("testdata/602fde86")); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/heal"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // A pacedRun is a world with a client, for a plan with a Pace.
@@ -125,7 +126,7 @@ func TestKindsTakeTurns(t *testing.T) {
 	const seeds = 20
 	paced, unpaced := map[Kind]int{}, map[Kind]int{}
 	few, many, samples := 0, 0, 0
-	for seed := range uint64(seeds) {
+	for seed := range short.Rounds(uint64(seeds)) {
 		p := pacedPlan(5, dozen...)
 		all, _ := newPacedRun(t, seed, p).play()
 		for _, l := range all {
@@ -158,7 +159,7 @@ func TestKindsTakeTurns(t *testing.T) {
 }
 
 func TestPacedScheduleKeepsToItsBudget(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range short.Rounds(uint64(30)) {
 		r := newPacedRun(t, seed, pacedPlan(3+int(seed%4), dozen...))
 		r.check = func(now histories.Time, inForce []Fault, _ map[string]bool) {
 			if r.inForce = inForce; !r.plan.Budget.Allows(r.plan.Cluster, inForce...) {
@@ -176,7 +177,7 @@ func TestPacedScheduleKeepsToItsBudget(t *testing.T) {
 func TestFaultsWaitForService(t *testing.T) {
 	const boot = 4 * time.Second
 	early, total := 0, 0
-	for seed := range uint64(10) {
+	for seed := range short.Rounds(uint64(10)) {
 		p := pacedPlan(3, Kill, Power)
 		p.Aim, p.Budget, p.TimeLimit = must(ParseAim("all", p.Cluster)), unlimited, 3*time.Minute
 		r := newPacedRun(t, seed, p)
@@ -340,7 +341,7 @@ func TestFirstFaultWaitsForOperations(t *testing.T) {
 		"never":       {time.Hour, time.Minute, 10 * time.Second, 10 * time.Second},
 		"a short run": {time.Hour, 16 * time.Second, 4 * time.Second, 4 * time.Second},
 	} {
-		for seed := range uint64(10) {
+		for seed := range short.Rounds(uint64(10)) {
 			p := pacedPlan(3, Loss, Power)
 			p.MinOps, p.TimeLimit, p.Pace.Serving = 20, c.limit, p.Nodes
 			r := newPacedRun(t, seed, p)
@@ -360,7 +361,7 @@ func TestRespiteAfterSlowCure(t *testing.T) {
 		"a little earlier":              {boot - 2*time.Second, 13 * time.Second, boot / 2},
 		"at once":                       {0, 0, 5 * time.Second},
 	} {
-		for seed := range uint64(10) {
+		for seed := range short.Rounds(uint64(10)) {
 			p := pacedPlan(3, Power)
 			p.Aim, p.Budget, p.TimeLimit = must(ParseAim("all", p.Cluster)), unlimited, 5*time.Minute
 			r := newPacedRun(t, seed, p)

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 func TestSingleVictimsTakeTurnsByService(t *testing.T) {
+	short.Skip(t, "the statistics of many schedules")
 	roles := []string{"lb", "app1", "app2", "app3", "app4", "db"}
 	for kind, want := range map[Kind][]string{Delay: {"app", "db", "lb", "leader"}, Pause: {"app", "db", "lb", "leader"}, Client: {"app", "lb", "leader"}} {
 		firsts := map[string]bool{}

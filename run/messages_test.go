@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/run"
@@ -131,6 +132,7 @@ func (b broker) transact(r node.Request, self node.ID) any {
 }
 
 func TestWorkloadsOfMessages(t *testing.T) {
+	short.Skip(t, "runs of every workload")
 	for _, c := range []struct {
 		workload, model, defect string
 		verdict                 checker.Verdict

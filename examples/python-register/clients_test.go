@@ -38,6 +38,9 @@ func must(t *testing.T, err error) {
 }
 
 func TestClients(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds a client, and awaits timeouts")
+	}
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("the service needs python3")
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 var seeds = flag.Uint64("seeds", 5, "number of runs of each course")
@@ -177,7 +178,8 @@ func TestVerdicts(t *testing.T) {
 		for _, underLoad := range []time.Duration{0, 10 * time.Second} {
 			wrong := uint64(0)
 			var example checker.Result
-			for seed := range *seeds {
+			runs := short.Rounds(*seeds)
+			for seed := range runs {
 				if r := c.verdict(t, Options{Undeclared: c.undeclared, UnderLoad: underLoad}, seed); r.Verdict != c.want {
 					wrong++
 					if example = r; r.Verdict == checker.Invalid {
@@ -186,7 +188,7 @@ func TestVerdicts(t *testing.T) {
 				}
 			}
 			if wrong > 0 {
-				t.Errorf("%s, under load for %v: %d of %d runs are not %v: %v %s", name, underLoad, wrong, *seeds, c.want, example.Verdict, example.Why)
+				t.Errorf("%s, under load for %v: %d of %d runs are not %v: %v %s", name, underLoad, wrong, runs, c.want, example.Verdict, example.Why)
 			}
 		}
 	}

@@ -21,6 +21,7 @@ const allReductions = commuting | echoing | subsuming | fewerCrashes
 // A search finds the same histories with and without each reduction, healed ones included. Without
 // commuting, they are the same op for op. Each reduction saves states somewhere.
 func TestReductionsKeepHistories(t *testing.T) {
+	short.Skip(t, "searches without the reductions")
 	variants := []struct {
 		name            string
 		without, versus reduction // it saves states compared to a search without versus
@@ -84,6 +85,7 @@ func TestReductionsKeepHistories(t *testing.T) {
 // Without reductions, the search finds the histories of an explorer that remembers nothing. That
 // one performs each sequence of steps from the start, with new nodes.
 func TestSearchAgreesWithEnumeration(t *testing.T) {
+	short.Skip(t, "searches without the reductions")
 	for _, c := range []struct {
 		setting string
 		bounds  Bounds
@@ -218,6 +220,7 @@ func (e *enumeration) perform(steps []step) (nodes []*process, out output, effec
 // What the nodes record and answer in the simulator, under all faults, they also do in some explored
 // execution. So the world of the search is not tamer than that of the simulator.
 func TestSearchCoversSimulator(t *testing.T) {
+	short.Skip(t, "repeated searches")
 	target, o := setting(t, "total")
 	byNode := func(h histories.History) string {
 		ops := map[string][]string{}

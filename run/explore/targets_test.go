@@ -86,6 +86,7 @@ func TestCorrectNodes(t *testing.T) {
 }
 
 func TestExhaustive(t *testing.T) {
+	short.Skip(t, "exhaustive searches")
 	for _, c := range []struct {
 		setting string
 		bounds  Bounds
@@ -110,6 +111,7 @@ func TestExhaustive(t *testing.T) {
 
 // The result does not depend on the number of workers, or on their pace.
 func TestSameResult(t *testing.T) {
+	short.Skip(t, "repeated searches")
 	for _, c := range []string{"total", "primary", "total bug=deliver-gap", "primary bug=ack-before-sync", "raft bug=misses-own-append", "chain bug=no-epoch-fence"} {
 		target, o := setting(t, c)
 		if o.Bug == "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/compare"
@@ -36,6 +37,7 @@ func some(t *testing.T, names ...string) (c targets.Catalogue) {
 // Each answer no has a stored run whose own files confirm it, and the same seed gives the same
 // matrix.
 func TestMatrix(t *testing.T) {
+	short.Skip(t, "runs of every target")
 	dir := t.TempDir()
 	m := Matrix{Targets: some(t, "gossip", "fifo"), Kinds: []nemesis.Kind{nemesis.Partition, nemesis.Membership}, Seed: 3, Seeds: 1, Needs: []string{compare.Minority, compare.Converging}, Store: dir}
 	m.Targets[0].Promises, m.Targets[0].Permits = m.Targets[0].Promises[:1], m.Targets[0].Permits[:1]

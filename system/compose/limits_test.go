@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // each returns format n times, with the numbers from 1 as the first argument and their predecessors
@@ -17,6 +19,7 @@ func each(n int, format string) string {
 }
 
 func TestExpansionIsBounded(t *testing.T) {
+	short.Skip(t, "limits of size")
 	const service, tooMany, tooLarge = "services:\n  a:\n    image: i\n", "the file expands to more than", "the file expands by more than"
 	repeat := strings.Repeat
 	long, tenfold := repeat("x", 100_000), "A0=xxxxxxxxxx\n"+each(10, "A%[1]s="+repeat("${A%[2]s}", 10)+"\n")

@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -84,6 +85,7 @@ func TestOutagesNeedNoOvertime(t *testing.T) {
 
 // The runs resemble those that a hunt draws.
 func TestRandomFaultsOfACorrectApplicationAreConclusive(t *testing.T) {
+	short.Skip(t, "many runs of an application")
 	kinds := []string{"partition", "kill", "stop", "pause", "loss", "delay", "bandwidth", "duplicate", "reorder"}
 	seeds, extended := 60*max(1, *rounds), 0
 	for seed := range uint64(seeds) {

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/systems/etcd"
 	"github.com/torture-harness/torture/targets"
@@ -98,6 +99,7 @@ func (s subject) relapse(t *testing.T, a ailment, begins func(histories.Op) bool
 }
 
 func TestRelapseGetsTheWholeTime(t *testing.T) {
+	short.Skip(t, "many runs of an application")
 	s := subjectOf(anySystem(), "register", "", 1).withDefaultRecovery()
 	s.Keys = "uniform:20"
 	whole := 2*defaultRecovery + 20*s.Timeout

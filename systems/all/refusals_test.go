@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
@@ -32,6 +33,7 @@ var refusals = map[string]checker.Verdict{
 const settled = cured + histories.Time(3*time.Second)
 
 func TestRefusalsNeedAnExplanation(t *testing.T) {
+	short.Skip(t, "runs of every workload")
 	tested := map[string]bool{}
 	eachSubject(t, func(t *testing.T, s subject) {
 		if slices.Equal(s.Variants, []string{variant.LargeValues}) { // it adds no refusal
@@ -42,7 +44,7 @@ func TestRefusalsNeedAnExplanation(t *testing.T) {
 		var names []string
 		for _, r := range tr.Workload.Requests {
 			for _, err := range r.Refusals {
-				if name := strings.Join([]string{s.Workload, r.F, string(err)}, " "); !slices.Contains(names, name) && !(testing.Short() && tested[name]) {
+				if name := strings.Join([]string{s.Workload, r.F, string(err)}, " "); !slices.Contains(names, name) {
 					names, tested[name] = append(names, name), true
 					testRefusal(t, s, name, r.F, string(err))
 				}

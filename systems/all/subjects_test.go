@@ -81,7 +81,7 @@ func models(w targets.Workload) []string {
 }
 
 // eachSubject runs test for the workloads of a user's system under their models and variants, and for those of
-// Systems. The sample leaves out the workloads that these share with a user's system.
+// Systems. The sample leaves out the workloads that these share with a user's system. With -short, only set and cas remain.
 func eachSubject(t *testing.T, test func(*testing.T, subject)) {
 	sampled := map[string]bool{} // by description
 	for i, target := range append(targets.Catalogue{anySystem()}, Systems()...) {
@@ -90,7 +90,7 @@ func eachSubject(t *testing.T, test func(*testing.T, subject)) {
 				t.Errorf("the workload %s of %s is not held to the laws: add it to services", w.Name, target.Name)
 				continue
 			}
-			if sampled[w.Doc] && *rounds == 0 {
+			if sampled[w.Doc] && *rounds == 0 || testing.Short() && w.Name != "set" && w.Name != "cas" {
 				continue
 			}
 			sampled[w.Doc] = true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
@@ -37,6 +38,7 @@ func varied(workload string, variants ...string) subject {
 }
 
 func TestLawsCoverEveryVariant(t *testing.T) {
+	short.Skip(t, "runs of every workload")
 	var covered []string
 	eachSubject(t, func(_ *testing.T, s subject) { covered = append(covered, s.Variants...) })
 	for _, v := range variant.All {

@@ -43,6 +43,7 @@ func Write(t *testing.T, name, content string) string {
 	return path
 }
 
+// Put writes a file, and creates its folders.
 func Put(t *testing.T, path, content string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {

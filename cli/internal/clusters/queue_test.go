@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
@@ -227,6 +228,7 @@ func TestLaterRunsPreferUntriedPairs(t *testing.T) {
 }
 
 func TestHuntMovesOnAfterAFind(t *testing.T) {
+	short.Skip(t, "hunts of many seeds")
 	p, _ := planOf(t, store.Manifest{Workload: "register,set"})
 	for name, fails := range map[string]func(store.Manifest) bool{
 		"power": hasPower,

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -26,6 +27,7 @@ func planOfSnapshots(t *testing.T) *Plan {
 }
 
 func TestLeadsGetTheSnapshotsThatTheyNeed(t *testing.T) {
+	short.Skip(t, "hunts of many seeds")
 	p := planOfSnapshots(t)
 	w := model{snapshots: func(m store.Manifest) int {
 		every, _ := strconv.Atoi(m.Settings["EVERY"])

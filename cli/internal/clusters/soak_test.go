@@ -14,11 +14,13 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
 func TestSoakKeepsFewRunsOfEachResult(t *testing.T) {
+	short.Skip(t, "hunts of many seeds")
 	runs, end := t.TempDir(), ""
 	s := NewSoak(Config{Store: runs, Say: func(string) {}, Known: func(hunt.Seed) bool { return false }, Args: func(seed uint64) []string {
 		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint(end, "-", seed)), end}

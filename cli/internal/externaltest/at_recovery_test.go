@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // TestServiceAtTheEnd runs a generator of reads and writes against clients in the shell. These change
 // their ways with the first final operation, of which later processes learn by the file $END.
 func TestServiceAtTheEnd(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	const (
 		final    = `*'"f":"final"'*) echo '[]'`
 		writes   = `;; *) echo '{"f":"book"}';;`

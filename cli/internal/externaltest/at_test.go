@@ -31,6 +31,7 @@ func loopback(t *testing.T) net.Listener {
 }
 
 func TestAt(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	depot := strangertest.DepotExecutable(t)
 	t.Run("each run has its own keys", func(t *testing.T) {
 		d, runs := clitest.DepotAt(t, depot, ""), t.TempDir()

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 )
 
 func TestCoordinationDefects(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	for _, c := range []struct {
@@ -29,6 +31,7 @@ func TestCoordinationDefects(t *testing.T) {
 }
 
 func TestVariantsOfWatches(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	for _, c := range []struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -35,6 +36,7 @@ func shown(o conduct.Outcome) []string {
 
 // Each correct store passes its model and fails a stronger one. Each defect shows as its anomaly.
 func TestModelsOfRegisters(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	const ownWrites = "reads that miss a write of their own session"

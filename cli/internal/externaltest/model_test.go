@@ -8,12 +8,14 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
 // The depot's defect old-snapshot is snapshot isolation, so the model decides the verdict.
 func TestModelOfARun(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	d := clitest.DepotAt(t, strangertest.DepotExecutable(t), "old-snapshot")
 	// This store has fewer conflicts at a rate that keeps most clients busy, since a process then follows
 	// itself. So the load gets the rate of the canaries, which are compared with it.

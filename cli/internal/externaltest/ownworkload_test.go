@@ -11,11 +11,13 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
 func TestOwnWorkload(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	generator, judge := clitest.SeatPrograms(t)
 	depot := strangertest.DepotExecutable(t)
 	own := []string{"--generator", generator, "--judge", judge, "--recovery", "100ms", "--clients", "8"}
@@ -68,6 +70,7 @@ func TestMistypedProgramFailsBeforeTheLoad(t *testing.T) {
 }
 
 func TestNoCheckUndoesTheFindOfAJudge(t *testing.T) {
+	short.Skip(t, "repeated checks of whole runs")
 	runs := clitest.ReleasedRuns(t, "d8e3c38")
 	dir := filepath.Join(runs, "counter")
 	clitest.Run(t, "check", dir, "--judge", approves).Want(t, clitest.ExitValid)
@@ -83,6 +86,7 @@ func TestNoCheckUndoesTheFindOfAJudge(t *testing.T) {
 }
 
 func TestAnotherJudgeDoesNotDecideForTheRunsOwn(t *testing.T) {
+	short.Skip(t, "repeated checks of whole runs")
 	for verdict, code := range map[string]int{"vacuous": clitest.ExitVacuous, "unknown": clitest.ExitUnknown} {
 		dir, own := filepath.Join(clitest.ReleasedRuns(t, "d8e3c38"), "counter"), `eval "$OWN_JUDGE"`
 		var declared map[string]any
@@ -109,6 +113,7 @@ func TestAnotherJudgeDoesNotDecideForTheRunsOwn(t *testing.T) {
 }
 
 func TestJudgeBesideAWorkload(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	depot := strangertest.DepotExecutable(t)
 	clitest.DepotAt(t, depot, "dropped-adds").Run(t, "--workload", "set", "--judge", approves).Want(t, clitest.ExitInvalid, "lost", "my rule")
 	got := clitest.DepotAt(t, depot, "").Run(t, "--workload", "set", "--judge", objects)
@@ -150,6 +155,7 @@ func TestFiniteGenerator(t *testing.T) {
 }
 
 func TestBrokenGenerator(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	d := clitest.DepotAt(t, strangertest.DepotExecutable(t), "")
 	for generator, want := range map[string]string{
 		`exit 7`:                 "exit status 7",

@@ -11,11 +11,13 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
 func TestVariants(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	depot := strangertest.DepotExecutable(t)
 	d := clitest.DepotAt(t, depot, "")
 	// greeting returns the depot with a client that has another answer to hello.

@@ -21,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	systems "github.com/torture-harness/torture/systems/all"
 )
 
@@ -97,6 +98,7 @@ func storeQuestions() map[string][]question {
 // A question has one answer: from its checker alone as in a run, from a file in each format, with a
 // named or a guessed checker, and from a classification. TestOneAnswerOfARun of cli has whole runs.
 func TestOneAnswer(t *testing.T) {
+	short.Skip(t, "random histories in every format")
 	golden, stores := goldenQuestions(t), storeQuestions()
 	known := systems.Systems().Checkers()
 	for _, name := range known.Names() {

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // A localPod has the files of a pod in a directory, and runs the pod's commands on this machine.
@@ -77,6 +78,7 @@ func (p localPod) collect(t *testing.T, runs string, enough func(hunts.Standing)
 }
 
 func TestPodDeliversItsFind(t *testing.T) {
+	short.Skip(t, "hunts of several seeds")
 	t.Parallel()
 	p, runs := startLocalPod(t, shortHunt("--no-shrink")...), t.TempDir()
 	p.collect(t, runs, hunts.Standing.EndsHunt)
@@ -90,6 +92,7 @@ func TestPodDeliversItsFind(t *testing.T) {
 }
 
 func TestPodStops(t *testing.T) {
+	short.Skip(t, "hunts of several seeds")
 	t.Parallel()
 	p, runs := startLocalPod(t, "hunt", "raft", "--time-limit", "10h", "--workers", "1"), t.TempDir()
 	p.collect(t, runs, func(s hunts.Standing) bool { return !s.Final() })
@@ -118,6 +121,7 @@ func childOf(t *testing.T, pid int) (child int) {
 
 // A pod whose hunt crashes after a find ends only when that find has arrived.
 func TestPodKeepsTheFindsOfItsCrashedHunt(t *testing.T) {
+	short.Skip(t, "hunts of several seeds")
 	t.Parallel()
 	p, runs := startLocalPod(t, shortHunt("--keep-going", "--seeds", "100000")...), t.TempDir()
 	p.collect(t, runs, func(s hunts.Standing) bool { return len(s.Runs()) > 0 })

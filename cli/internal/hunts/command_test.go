@@ -43,19 +43,19 @@ func TestHuntValid(t *testing.T) {
 		t.Errorf("the store holds %v: want no run", left)
 	}
 	// Time is up before the seeds are done.
-	d = clitest.Run(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "1000000", "--for", "1s", "--json")
+	d = clitest.Run(t, "hunt", "total", "--nemesis", "none", "--time-limit", "5s", "--seeds", "1000000", "--for", "1s", "--json", "--store", store)
 	if h = clitest.Decode[hunts.Result](t, d); h.Seeds >= 1000000 || h.Failed > 0 {
 		t.Errorf("hunt --for 1s: exit %d, %+v", d.Code, h)
 	}
 	// One seed may not take for ever.
-	clitest.Run(t, "hunt", "raft", "--time-limit", "10h", "--seeds", "1", "--first", "42", "--seed-limit", "100ms").
+	clitest.Run(t, "hunt", "raft", "--time-limit", "10h", "--seeds", "1", "--first", "42", "--seed-limit", "100ms", "--store", store).
 		Want(t, clitest.ExitFailed, "seed 42: not finished after 100ms")
 }
 
 // A hunt does not keep vacuous runs, but prints the commands that repeat them.
 func TestHuntVacuous(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
-	d := clitest.Run(t, "hunt", "primary", "--reads", "primary", "--nemesis", "kill", "--aim", "primaries", "--time-limit", "5s", "--seeds", "1", "--first", "3")
+	d := clitest.Run(t, "hunt", "primary", "--reads", "primary", "--nemesis", "kill", "--aim", "primaries", "--time-limit", "5s", "--seeds", "1", "--first", "3", "--store", t.TempDir())
 	d.Want(t, clitest.ExitVacuous, "1 vacuous", "0 operations succeeded during kill faults")
 	_, command, ok := strings.Cut(d.Stdout, "\n    torture ")
 	if !ok {
@@ -69,7 +69,7 @@ func TestHuntVacuous(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := clitest.Run(t, "hunt", "primary", "--reads", "primary", "--nemesis", "kill", "--aim", "primaries", "--time-limit", "5s", "--seeds", "1", "--first", "3", "--json")
+	again := clitest.Run(t, "hunt", "primary", "--reads", "primary", "--nemesis", "kill", "--aim", "primaries", "--time-limit", "5s", "--seeds", "1", "--first", "3", "--json", "--store", t.TempDir())
 	if ops := clitest.Decode[hunts.Result](t, again).Ops; ops != kept.History.Len() {
 		t.Errorf("the hunt had %d operations, the run %d", ops, kept.History.Len())
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -127,7 +128,7 @@ func shrink(t *testing.T, s Search, limit time.Duration) (res Result, took time.
 
 func TestCertainFailuresShrinkToTheirFaultsDespiteWrongClues(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for seed := range uint64(30) {
+	for seed := range short.Rounds(uint64(30)) {
 		b := &bench{defect: defect{faults: slices.DeleteFunc(ids(twelve()), func(string) bool { return r.IntN(6) > 0 }), rate: 1}}
 		res, _, err := shrink(t, b.search(seed, time.Duration(r.IntN(60))*time.Second), time.Hour)
 		got := res.Schedule
@@ -144,6 +145,7 @@ func TestCertainFailuresShrinkToTheirFaultsDespiteWrongClues(t *testing.T) {
 }
 
 func TestUncertainFailuresShrinkTooMostOfTheTime(t *testing.T) {
+	short.Skip(t, "the statistics of many searches")
 	for _, c := range []struct {
 		defect
 		limit time.Duration
@@ -170,6 +172,7 @@ func TestUncertainFailuresShrinkTooMostOfTheTime(t *testing.T) {
 }
 
 func TestTheSearchGoesOnWhileFailingReplaysWait(t *testing.T) {
+	short.Skip(t, "the statistics of many searches")
 	small := map[bool]int{}
 	for _, told := range []bool{false, true} {
 		for seed := range uint64(100) {
@@ -249,6 +252,7 @@ func TestNoPassCountsIfNoReplayHadTheTimeToFail(t *testing.T) {
 }
 
 func TestLingeringReplaysDoNotDistortTheRate(t *testing.T) {
+	short.Skip(t, "the statistics of many searches")
 	var failed, replays int
 	for seed := range uint64(300) {
 		b := &bench{defect: defect{faults: []string{"f6"}, rate: 0.6, wait: 110 * time.Second}, clusters: 12, gap: 10 * time.Second}

@@ -12,11 +12,13 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 )
 
 // The many shells of these clients would slow down the runs of parallel tests.
 func TestSecretsOfPrograms(t *testing.T) {
+	short.Skip(t, "runs in real time")
 	depot := strangertest.DepotExecutable(t)
 	// Each program tells all that it knows. Some requests fail with a password in their error.
 	const tell = `PW=MadeUp-assigned; echo "$PW $DB_PASSWORD" db://app:MadeUp-url@db >&2; : MadeUp-expanded; ` +

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -184,6 +185,7 @@ func awaitWriteback(paths ...string) {
 // After a power loss, the default model must have exactly the names and contents of ext4. The models that
 // keep some unsynced writes must keep each path that ext4 leaves unchanged, and each current page that ext4 keeps.
 func TestJournalAgainstExt4(t *testing.T) {
+	short.Skip(t, "random sequences on ext4")
 	rigs := []*rig{newRig(t, system.WritebackNone, 1), newRig(t, system.WritebackOrdered, 1), newRig(t, system.WritebackPages, 1)}
 	reference := newExt4(rigs[0])
 	var seed uint64

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -202,6 +203,7 @@ func (c *caller) live() func() (durable, lost int) {
 // Each call must have the same result on the disk as on ext4. After a power loss, both must have the
 // same names, and the whole content of the files that were synced or have replaced another one.
 func TestAgainstExt4(t *testing.T) {
+	short.Skip(t, "random sequences on ext4")
 	for stream, model := range system.Writebacks {
 		t.Run(string(model), func(t *testing.T) {
 			r := newRig(t, model, 1)

@@ -144,6 +144,7 @@ func (f *fixture) want(same bool, texts ...string) string {
 }
 
 func TestPlantedDifferences(t *testing.T) {
+	short.Skip(t, "comparisons of many runs")
 	const invalid = ") verdict=invalid code=1;; esac"
 	for _, test := range []struct {
 		name, planted string

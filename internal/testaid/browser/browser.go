@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // patience limits the wait for one answer of the browser.
@@ -29,10 +31,11 @@ type Browser struct {
 	Errors, Requests []string
 }
 
-// Start starts a browser that ends with the test. It skips the test if chromium is not in PATH. The browser
-// resolves no name, so it reaches only files and 127.0.0.1.
+// Start starts a browser that ends with the test. It skips the test with -short, or if chromium is not in PATH.
+// The browser resolves no name, so it reaches only files and 127.0.0.1.
 func Start(t testing.TB) *Browser {
 	t.Helper()
+	short.Skip(t, "pages in a browser")
 	program, err := exec.LookPath("chromium")
 	if err != nil {
 		t.Skip("needs chromium in PATH: .ci/run installs Debian's")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // withScript returns a benchmark of a shell script in place of torture, and etcd 3.5.0 with only the bug 14370.
@@ -27,6 +28,7 @@ func withScript(t *testing.T, script string) (*benchmark, release) {
 }
 
 func TestHuntEndsOnceEachBugHasAFind(t *testing.T) {
+	short.Skip(t, "time limits")
 	b, r := withScript(t, `
 		trap 'echo "{\"seeds\":1}"; exit 1' INT
 		cp -R testdata/etcd-14370 "$runs/../new"
