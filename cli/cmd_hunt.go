@@ -195,6 +195,6 @@ func (con console) printSums(r hunts.Result) {
 	r.Had = con.screen().Abridge(r.Had)
 	fmt.Fprintln(fitted(con.stdout), r)
 	if r.Vacuous > 0 {
-		fmt.Fprintln(fitted(con.stdout), "a vacuous run did too little for a verdict. For advice, run the command under its seed")
+		fmt.Fprintln(fitted(con.stdout), "a vacuous run did too little for a verdict. For advice, repeat it with the command that is listed above for its seed")
 	}
 }

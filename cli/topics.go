@@ -261,7 +261,7 @@ See also: torture gen --help, torture help anomalies.`)
 }
 
 func runFilesTopic() *cobra.Command {
-	return topic("run-files", "Files of a recorded run, and those for a CI system", `Each run has a directory in the folder runs, or in the folder that --store names.
+	return topic("run-files", "Files that a run writes, including reports for CI", `Each run has a directory in the folder runs, or in the folder that --store names.
 
 `+help.Table(
 		help.Row{"report.html", "the verdict for people, with a drawing, all calls and the logs; open it in a browser"},

@@ -194,7 +194,7 @@ func exits(h histories.History) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return clip(strings.Join(parts, ", "), textValue) + " without a fault, each followed by a restart: the nodes' logs may say why"
+	return clip(strings.Join(parts, ", "), textValue) + " (the process exited by itself, and was restarted: its log may say why)"
 }
 
 // away returns a sentence about the nodes that were unavailable for some time, or "".

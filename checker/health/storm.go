@@ -136,7 +136,7 @@ func (s *storm) read() {
 // it reports only the worst one.
 func (s *storm) judge() {
 	if len(s.sent) == 0 && !s.ended {
-		s.Skipped("message storms: nodes recorded no messages")
+		s.Skipped("message storms: the history has no counts of network messages")
 		return
 	}
 	s.Looked("message storms (nodes that flood the network)")

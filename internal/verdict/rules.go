@@ -116,7 +116,7 @@ var rules = []rule{
 
 	{code: "broken-client", effect: void,
 		when: func(e *evidence) bool { return e.BrokenClient },
-		says: fixed("the answers of a broken client prove nothing about the system")},
+		says: fixed("the client program is broken, so the history proves nothing about the system")},
 	{code: "stray-client", effect: void,
 		when: func(e *evidence) bool { return e.Manifest.System && len(e.strayCalls()) > 0 },
 		says: func(e *evidence, _ anomaly) string {

@@ -57,7 +57,7 @@ func (r Run) Claims() (c Claims) {
 		c.Misses = append(c.Misses, "if the system has a leader, defects of a cut-off leader (declare x-torture.leader, and pass --aim leader)")
 	}
 	if len(r.Nodes) > 1 && e.traits.oneKey && !slices.Contains(r.Variants, variant.SeveralSets) {
-		c.Misses = append(c.Misses, "if the system is sharded, defects in all shards but one (the workload "+r.Workload+" uses a single key)")
+		c.Misses = append(c.Misses, "if the system is sharded, defects in shards that got no requests (the workload "+r.Workload+" uses a single key)")
 	}
 	return c
 }

@@ -231,10 +231,24 @@ func TestNearMisses(t *testing.T) {
 	}
 }
 
+func TestAdviceWithOneClientFacingNodeAsksForASecond(t *testing.T) {
+	for words, want := range map[string]string{
+		"+pause -pause write:n1:x read:n1:x": " (first send clients directly to several replicas; --nemesis ",
+		"+pause -pause write:n1:x read:n2:x": " (--nemesis ",
+	} {
+		misses := strings.Join(runOf(t, "register", words).Claims().Misses, "\n")
+		for _, d := range []Defect{CutOffReads, CutOffWrites, PausedAnswers} {
+			if !strings.Contains(misses, d.Name()+want) {
+				t.Errorf("%s: want %q in\n%s", words, d.Name()+want, misses)
+			}
+		}
+	}
+}
+
 func TestWrongAnswerOfACutOffNodeIsItsOwn(t *testing.T) {
 	r := runOf(t, "set", "n1=leader +cut add:n1:x read:n2:x")
 	misses := strings.Join(r.Claims().Misses, "\n")
-	if !strings.Contains(misses, "writes acknowledged by a cut-off leader (clients of n1 succeeded") || !strings.Contains(misses, "all shards but one") {
+	if !strings.Contains(misses, "writes acknowledged by a cut-off leader (clients of n1 succeeded") || !strings.Contains(misses, "shards that got no requests") {
 		t.Errorf("the valid run misses %s", misses)
 	}
 	r.Result = checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "lost", Ops: []int{4, 6}}}}

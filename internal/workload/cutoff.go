@@ -116,6 +116,29 @@ func cutOff(some symptoms) rule {
 	}
 }
 
+// atTwoNodes returns r for a defect that needs requests at two nodes. If all requests went to one node, such as a
+// load balancer, a fault alone cannot expose the defect, so the advice begins with the clients.
+func atTwoNodes(r rule) rule {
+	return func(e *evidence) (bool, string) {
+		exposed, advice := r(e)
+		if !exposed && advice != "" && e.askedOneNode() {
+			advice = "first send clients directly to several replicas; " + advice
+		}
+		return exposed, advice
+	}
+}
+
+// askedOneNode reports whether exactly one node got requests.
+func (e *evidence) askedOneNode() bool {
+	asked := map[string]bool{}
+	for i := range e.ops(0, e.h.Len(), histories.Invoke) {
+		if asked[e.h.Node(i)] = true; len(asked) > 1 {
+			break
+		}
+	}
+	return len(asked) == 1
+}
+
 // cutOffAnswers is the rule for all wrong answers of a cut-off node. The rules for stale reads and lone writes need the
 // other side to serve, which it never does if the master is fixed. Such a master can still give a dirty read.
 func (e *evidence) cutOffAnswers() (bool, string) {

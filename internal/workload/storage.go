@@ -35,7 +35,7 @@ func (f fault) struck() bool { return f.seen.Point != nil && f.seen.Point.Node !
 // faults. The system must have served before the fault.
 func (e *evidence) restartAfter(faults []fault, advice string) (bool, string) {
 	if len(tally.Exits(e.h)) > 0 {
-		return false, "remove restart from the compose file, which hides their exits"
+		return false, "nodes exited by themselves, and their restart policy hides a failed start: remove the policy, unless they rely on it"
 	}
 	return slices.ContainsFunc(faults, func(f fault) bool { return f.Cure < e.h.Len() && e.anySuccess(0, f.InForce) }), advice
 }

@@ -35,6 +35,6 @@ func (g *Gaps) add(seed []sim.Gap) {
 }
 
 func (g *Gaps) String() string {
-	return fmt.Sprintf("crash coverage: nodes were crashed at %d of %d kinds of crash points, including %d of the %d next to a disk write, fsync or send",
+	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of %d kinds of crash points (places in a node's handling of an event), including %d of the %d just before or after a disk write, fsync or send",
 		g.Crashed, g.Occurred, g.SharpHit, g.Sharp)
 }

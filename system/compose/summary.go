@@ -56,7 +56,7 @@ func (r *reader) summary(all system.System, services []*service) (text string, a
 	advice = slices.Concat(adminLines(all), r.doubts(services))
 	return strings.Join(append(slices.Concat(lines, advice),
 		"To change this: --treat SERVICE=node|read-only|internal|job|bystander|off, --port [SERVICE=]PORT|none, --data [SERVICE=]DIR",
-		"(node: gets client requests and faults; internal: only faults; job: runs once during setup; bystander: runs without faults)"), "\n"), advice
+		"(node: gets client requests and faults; internal: only faults; job: a setup container that runs once; bystander: runs without faults)"), "\n"), advice
 }
 
 // cells returns the service, kind, port, data directories and reasons of n, a container of s.

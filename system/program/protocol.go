@@ -120,14 +120,14 @@ func parse(line []byte, op histories.Op, r system.Request) (a answer, err error)
 		return a, nil
 	}
 	if a.Value = members["value"]; a.Value == nil {
-		return a, fmt.Errorf(`answered %s without a "value". Return one like %s`, r.F, alternatives(r.Results))
+		return a, fmt.Errorf(`answered %s without a "value". Return a value such as %s`, r.F, alternatives(r.Results))
 	}
 	if !resembles(a.Value, r.Results) {
-		return a, fmt.Errorf(`answered %s with a "value" of the wrong JSON type. Return one like %s`, r.F, alternatives(r.Results))
+		return a, fmt.Errorf(`answered %s with a "value" of the wrong JSON type. Return a value such as %s`, r.F, alternatives(r.Results))
 	}
 	if r.Validate != nil {
 		if err := r.Validate(op.Value, a.Value); err != nil {
-			return a, fmt.Errorf(`answered %s with a wrong "value": %w. Return one like %s`, r.F, err, alternatives(r.Results))
+			return a, fmt.Errorf(`answered %s with a wrong "value": %w. Return a value such as %s`, r.F, err, alternatives(r.Results))
 		}
 	}
 	return a, nil

@@ -57,7 +57,7 @@ func TestAnswers(t *testing.T) {
 		{read, ok(`7.0`), "ok 7 "},
 		{read, ok(`9007199254740993`), "ok 9007199254740993 "},
 		{read, ok(`null`), "ok null "},
-		{read, ok(`"7"`), "wrong JSON type. Return one like 7 or null"},
+		{read, ok(`"7"`), "wrong JSON type. Return a value such as 7 or null"},
 		{read, `{"type":"ok"}`, `without a "value"`},
 		{read, `{"type":"OK"}`, `without a known "type"`},
 		{read, ok(`1`) + ok(`1`), "not a JSON object"},

@@ -273,11 +273,11 @@ func TestRefusedRepeatsAreNotRetried(t *testing.T) {
 }
 
 func TestResultNamesTheRepeatsAndTheDownstream(t *testing.T) {
-	const delivery = "one delivery of each effect downstream"
+	const delivery = "whether each applied request reaches the downstream service exactly once"
 	s := applicationSubject(1)
 	o := s.run(t, behaviour{})
-	if !slices.Contains(o.Checked, "repeats after a success, during another attempt, at another node and much later") || !slices.Contains(o.Checked, delivery) ||
-		!slices.Contains(o.Unchecked, "repeats after an unknown outcome: none was answered") {
+	if !slices.Contains(o.Checked, "repeated requests that are sent after a success, during another attempt, at another node and much later") || !slices.Contains(o.Checked, delivery) ||
+		!slices.Contains(o.Unchecked, "repeated requests that are sent after an unknown outcome: the run has no such request with a reply") {
 		t.Errorf("checked %q, skipped %q", o.Checked, o.Unchecked)
 	}
 	s.Variants = []string{variant.None}

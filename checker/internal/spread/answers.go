@@ -170,4 +170,6 @@ func content(result []byte) string {
 	return ""
 }
 
-func refusal(tried int) string { return fmt.Sprintf("none of %d updates succeeded", tried) }
+func refusal(tried int) string {
+	return fmt.Sprintf("nothing to check, since none of %d updates succeeded", tried)
+}

@@ -139,7 +139,7 @@ func declare() checker.Declaration {
 		Name:    "idempotency",
 		Doc:     "requests with the same key take effect once, and get the same reply",
 		Kinds:   kinds.Names("idempotency"),
-		Looks:   "effects of requests with the same key, and the replies to them",
+		Looks:   "whether requests with the same idempotency key are applied once, and get consistent replies",
 		Records: true,
 		Fields:  []string{"reply", "entries", catchup.Overdue},
 		Timely:  []string{"undelivered-effect"},

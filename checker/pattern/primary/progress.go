@@ -16,7 +16,7 @@ func (p *check) checkProgress() {
 	if p.o.Monitor != "" && !slices.Contains(names, p.o.Monitor) {
 		names = append(names, p.o.Monitor) // it has no records unless it crashes
 	}
-	t := progress.Of(p.Findings, "replication during faults", p.h, names, p.o.Progress)
+	t := progress.Of(p.Findings, "progress of replication during faults", p.h, names, p.o.Progress)
 	if t == nil {
 		return
 	}

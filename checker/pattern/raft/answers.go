@@ -70,7 +70,7 @@ func (r *check) answers() error {
 		r.requested()
 	}
 	if len(acknowledged)+reads > 0 {
-		r.Looked("whether each response agrees with the applied log")
+		r.Looked("whether each response agrees with the log entries that the nodes applied")
 	}
 	return nil
 }

@@ -311,7 +311,7 @@ func resultOf(res hunt.Seed) string {
 		result += " but unproven"
 	}
 	if len(res.Excused) > 0 {
-		result += "; excused by overload or stalls: " + strings.Join(res.Excused, ", ")
+		result += "; not counted as violations, because the machine was overloaded or torture stalled: " + strings.Join(res.Excused, ", ")
 	}
 	return result
 }

@@ -157,5 +157,5 @@ func TestHuntKeepsEach(t *testing.T) {
 func TestHuntTellsWhereCrashesCame(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	clitest.Run(t, "hunt", "total", "--nemesis", "kill,loss", "--seeds", "6", "--time-limit", "10s", "--workers", "1", "--store", t.TempDir()).
-		Want(t, clitest.ExitValid, "crash coverage: nodes were crashed at ", "next to a disk write, fsync or send")
+		Want(t, clitest.ExitValid, "crash coverage: the hunt crashed nodes at ", "just before or after a disk write, fsync or send")
 }

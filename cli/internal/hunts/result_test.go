@@ -27,7 +27,7 @@ func TestTerminalKeepsEntriesWhole(t *testing.T) {
 func TestDefectKeepsItsStoredNameOnlyInJSON(t *testing.T) {
 	r := Result{Tally: new(hunt.Tally), Coverage: Coverage{Had: []string{workload.NoSync.Name()}, Lacked: []string{workload.LateSync.Name()}}}
 	want := "defects tested for:\n  writes acknowledged before fsync\n" +
-		"defects not tested for:\n  writes acknowledged without waiting for fsync to finish"
+		"defects not tested for:\n  writes acknowledged while their fsync is still in progress"
 	if !strings.Contains(r.String(), want) {
 		t.Errorf("the text lacks %q:\n%s", want, r)
 	}

@@ -95,10 +95,10 @@ func adaptNemesis(f *Flag, c Form) {
 	f.Usage = "comma-separated faults: " + strings.Join(append(offered, "none"), ", ") + "; all: those that the guarantees cover"
 	general, ofReal := "all", "all that the system promises to survive"
 	if c.Command == Run {
-		general += "; for your own system " + OwnFaults + "; built-in real systems add power and stop if they tolerate them"
+		general += "; for your own system " + OwnFaults + "; built-in real systems also get the faults power and stop if they tolerate them"
 		ofReal = "those of kill,partition,pause,power,stop that it tolerates"
 	}
-	f.General = "comma-separated faults, such as partition,kill,pause,clock; none; or all that the target's guarantees cover (default " + general + ")"
+	f.General = "comma-separated faults, such as partition,kill,pause,clock, or none. The value all selects every fault that the target claims to tolerate (default " + general + ")"
 	if c.real() {
 		f.shown = ofReal
 	}
@@ -113,9 +113,10 @@ func adaptBug(f *Flag, c Form) {
 }
 
 func adaptAim(f *Flag, c Form) {
-	const usage = "nodes that faults hit: primaries (leaders), !primaries (the others), one, minority, majority, all, a role%s, n1,n3, links A|B, or a partition's shape (default: random)"
+	const usage = "nodes that faults hit: primaries (leaders), !primaries (the others), one, minority, majority or all. " +
+		"You can also name a role%s, nodes (n1,n3), the links between two groups (n1|n2,n3), or a partition's shape such as halves (default: random)"
 	roles := c.Target.RoleNames()
-	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, "")
+	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, ", a service")
 	f.Choices = append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, roles...)
 }
 

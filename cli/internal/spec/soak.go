@@ -49,7 +49,7 @@ func (s Spec) checkSoak() error {
 
 func adaptAt(f *Flag, c Form) {
 	if c.Command == Hunt {
-		f.Usage = "soak a system that already runs at these addresses, in rounds with fresh keys and without faults. The rounds write to it. " +
+		f.Usage = "soak-test a running system at these addresses, which writes data to it. The test consists of short runs (rounds) with fresh keys and no faults. " +
 			"Each seed is one round. With --for and without --seeds, rounds repeat until the time is up, and the last one runs to its end"
 	}
 }

@@ -52,7 +52,7 @@ var table = slices.Concat(
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
 		traits: runOnly,
-		Usage:  "pick all other settings from --seed as a hunt does, to repeat one of its runs",
+		Usage:  "repeat a run of a hunt: derive the settings that you do not pass from --seed, as the hunt did",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
 		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
@@ -93,11 +93,11 @@ var table = slices.Concat(
 	}, {
 		Name: "steady", field: func(s *Spec) any { return &s.Search.Steady },
 		scope: ofSearch, traits: huntOnly,
-		Usage: "use the defaults of settings that are not given, instead of random values",
+		Usage: "do not randomize the settings that you omit, but use their defaults",
 	}, {
 		Name: "seed-limit", field: func(s *Spec) any { return &s.Search.SeedLimit },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "wall-clock timeout of each run (default 1m; no limit in containers)",
+		Usage: "abort a run after this much real time (default 1m; no limit in containers)",
 	}, {
 		Name: "twice", field: func(s *Spec) any { return &s.Search.Twice },
 		scope: ofSearch, traits: huntOnly | hiddenForReal, initial: "50",
@@ -126,7 +126,7 @@ var table = slices.Concat(
 	}, {
 		Name: "print-job", field: func(s *Spec) any { return &s.Pods.PrintJob },
 		scope: ofJob, traits: huntOnly,
-		Usage: "push the image, create the Secret if there is one, and print the Job instead of creating it",
+		Usage: "print the Kubernetes Job instead of creating it; torture still pushes its image, and creates any Secret that the Job needs",
 	}}),
 	group("Faults", []Flag{{
 		Name: "aim", Value: "VICTIMS", field: func(s *Spec) any { return &s.Base.Aim },
@@ -134,7 +134,7 @@ var table = slices.Concat(
 	}, {
 		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
 		traits: injects | drawsFaults, adapt: adaptTrigger,
-		Usage: "inject faults at an event: disk (a write, sync, rename or unlink), leader (an election), log:REGEXP (a matching log line) or send[:SERVICE] (a node sends data); can be repeated",
+		Usage: "inject faults at an event: disk (a write, sync, rename or unlink), leader (an election), log:REGEXP (a matching log line) or send[:SERVICE] (a node sends data); kill=disk applies only to the fault kill; can be repeated",
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),
@@ -154,7 +154,7 @@ var table = slices.Concat(
 	}, {
 		Name: "writeback", Value: "MODE", field: func(s *Spec) any { return &s.Base.Writeback },
 		traits: realOnly | injects, Choices: names(system.Writebacks),
-		Usage: "which unsynced writes survive a power loss: none (default); ordered: a prefix of each file's writes; pages: random pages; strict: none, and directories need an fsync too",
+		Usage: "which unsynced writes survive a power loss: none (the default), ordered (a prefix of each file's writes), pages (random pages), or strict (like none, but new and renamed files also need an fsync of their directory)",
 	}}),
 	group("Load and timing", []Flag{{
 		Name: "clients", field: func(s *Spec) any { return &s.Base.Clients },
@@ -171,11 +171,11 @@ var table = slices.Concat(
 	}, {
 		Name: "keys", field: func(s *Spec) any { return &s.Base.Keys },
 		traits: drawsOps,
-		Usage:  "distribution of keys: " + strings.Join(gen.Distributions, ", ") + "; uniform:1000 also sets their number (default: the workload's own)",
+		Usage:  "distribution of keys: " + strings.Join(gen.Distributions, ", ") + "; add the number of keys as in uniform:1000 (default: the workload's own)",
 	}, {
 		Name: "variants", Value: "NAME,…", field: func(s *Spec) any { return (*commaList)(&s.Base.Variants) },
 		traits: realOnly | yields | drawsOps,
-		Usage:  "variants of the workload, such as write-once or deletes, or none; the workloads command lists them (default: a hunt picks some)",
+		Usage:  "variants of the workload, such as write-once or deletes, or none; the workloads command lists them (default: random ones in a hunt, otherwise usually none)",
 	}, {
 		Name: "latency", field: func(s *Spec) any { return &s.Base.Latency },
 		traits: injects, Choices: run.Latencies,
@@ -191,7 +191,7 @@ var table = slices.Concat(
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects, Former: "quiet",
-		Usage: "time at the end of --time-limit with faults, but without client load",
+		Usage: "stop the clients this long before --time-limit, while the faults continue",
 	}, {
 		Name: "service-time", field: func(s *Spec) any { return &s.Base.ServiceTime },
 		traits: positive | hiddenForReal,

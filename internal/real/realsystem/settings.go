@@ -124,7 +124,7 @@ func Describe(m store.Manifest) (phrases []string) {
 		phrases = append(phrases, plural.Count(m.Clients, "client"))
 	}
 	if m.SyncTime > 0 {
-		phrases = append(phrases, fmt.Sprint("syncs of ", m.SyncTime))
+		phrases = append(phrases, fmt.Sprint("fsync latency ", m.SyncTime))
 	}
 	return append(phrases, shell.Assignments(Secrets(nil, nil).Variables(m.Settings))...)
 }
