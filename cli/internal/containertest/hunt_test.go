@@ -107,8 +107,9 @@ func TestHuntsAndSwarmDrawTheSameFaults(t *testing.T) {
 	hunted, _ := v.hunt(t, file, append(brief, "--first", "1", "--seeds", "1")...)
 	swarm := []string{"run", "--compose", file, "--client", v.client, "--store", t.TempDir(), "--json", "--world", "docker", "--swarm", "--seed", "1"}
 	m := clitest.Decode[conduct.Outcome](t, clitest.Start(t, v.torture, nil, append(swarm, brief...)...).Wait(t)).Manifest
-	if !slices.Equal(m.Nemesis, []string{"power"}) || !strings.Contains(hunted.Stderr, "seed 1, workload register, fault power ") {
-		t.Errorf("--swarm has drawn %v; want power, as the hunt has:\n%s", m.Nemesis, hunted.Stderr)
+	const want = "bandwidth, client, corrupt"
+	if strings.Join(m.Nemesis, ", ") != want || !strings.Contains(hunted.Stderr, "seed 1, workload register, faults "+want+" ") {
+		t.Errorf("--swarm has drawn %v; want %s, from it and from the hunt:\n%s", m.Nemesis, want, hunted.Stderr)
 	}
 }
 
