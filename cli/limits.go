@@ -13,7 +13,7 @@ const limitFlags = "max-record max-ratio"
 // addLimitFlags adds the flags that raise the limits on histories that a command reads.
 func (a *app) addLimitFlags(cmd *cobra.Command) {
 	a.addRecordFlag(cmd)
-	cmd.Flags().Uint32Var(&a.limits.Ratio, "max-ratio", store.RatioDefault, "reject a compressed input file that expands to more than 1 GB and to more than N times its size")
+	cmd.Flags().Uint32Var(&a.limits.Ratio, "max-ratio", store.RatioDefault, "reject a compressed input file that expands to more than 1 GiB and to more than N times its size")
 }
 
 // addRecordFlag adds only --max-record, for commands that read runs without their

@@ -362,7 +362,7 @@ func (a *availability) judge() {
 		}
 		a.Stats["requests"] = requests
 	} else if len(a.o.Services) > 0 {
-		a.Skipped("availability during faults: no request was sent during a period in which the nodes and the network were stable")
+		a.Skipped("availability during faults: no request was sent to a node that was certainly able to serve it")
 	}
 }
 

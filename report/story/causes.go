@@ -134,7 +134,7 @@ func (s *scene) outOfTurn() string {
 	case r.leads() && r.op > other && !had:
 		return n + " had taken over after the first delivery, and gave the place away again"
 	case !r.leads() && !elsewhere && find(s, odd, func(i int, m record.Broadcast) bool { return m.ID == id && s.node(i) == n }) != nil:
-		return s.name(id) + " was " + n + "'s own message, and the sequencer had not delivered it yet"
+		return s.name(id) + " was " + n + "'s own message, which no sequencer had delivered yet"
 	case !r.leads() && elsewhere && !had && other < odd:
 		return n + " had skipped " + s.name(s.field(other, "id"))
 	}
