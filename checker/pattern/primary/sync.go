@@ -134,6 +134,6 @@ func (p *check) reportCopies() {
 	if p.o.Copies == 0 {
 		p.Skipped("how many replicas store each acknowledged write: no minimum is declared")
 	} else {
-		p.Looked(fmt.Sprintf("copies of acknowledged writes: at least %d besides the primary's", p.o.Copies))
+		p.Looked(fmt.Sprintf("how many replicas store each acknowledged write: at least %d besides the primary", p.o.Copies))
 	}
 }
