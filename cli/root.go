@@ -160,7 +160,7 @@ Easily confused:
   list, targets      list shows your recorded runs; targets shows what can be run
   replay, reproduce  replay repeats a run of yours; reproduce shows a real system's published defect
   prune, clean       prune deletes runs from the disk; clean removes what is left in Docker` + exitStatus +
-			"\n\ntorture COMMAND --help describes a command, and torture run TARGET --help a target's flags.",
+			"\n\nFor a command's flags, see torture COMMAND --help. For a target's, see torture run TARGET --help.",
 		Example: examples(a.sample(),
 			"run --compose FILE --client PROGRAM  # test your own system once",
 			"hunt --compose FILE --client PROGRAM  # test it until a run finds an anomaly",

@@ -27,7 +27,7 @@ func checkersTopic(known checker.Registry) *cobra.Command {
 		property, _, _ := strings.Cut(d.Doc, ": ") // the checker's own topic has the operations too
 		rows, each = append(rows, help.Row{name, property}), append(each, checkerTopic(d))
 	}
-	cmd := topic("checkers", "All checkers; help checkers NAME has the options and anomalies of one", `torture check FILE --checker NAME judges a history with one of these checkers.
+	cmd := topic("checkers", "List of all checkers; add a checker's name for its options and anomalies", `torture check FILE --checker NAME judges a history with one of these checkers.
 torture help checkers NAME shows its operations, options and anomalies.
 
 The result of a run may name further checkers, which --checker cannot select. read-back makes the run
@@ -117,7 +117,7 @@ func (con console) anomaliesTopic(known checker.Registry) *cobra.Command {
 	for _, kind := range kinds.WithCommonNames() {
 		common = append(common, help.Row{kind, kinds.CommonName("", kind)})
 	}
-	cmd := topic("anomalies [NAME]", "The meaning of an anomaly: help anomalies NAME", `An anomaly is a violation of a checker's rule. With the name of an anomaly, this topic prints that
+	cmd := topic("anomalies [NAME]", "The meaning of an anomaly; add its name, such as stale-read", `An anomaly is a violation of a checker's rule. With the name of an anomaly, this topic prints that
 rule, and the checkers that report it:
 
   torture help anomalies stale-read

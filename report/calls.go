@@ -86,10 +86,11 @@ func (t text) calls(a checker.Anomaly, said string, most int) {
 	if slices.ContainsFunc(shown, func(c histories.Span) bool { return h.Node(lastOp(c)) != "" }) {
 		node = "node"
 	}
-	fmt.Fprintf(tw, "  op\vinvoked\vtime\vprocess\v%s\v\v\n", node)
+	fmt.Fprintf(tw, "  op\vinvoked\vtime\vprocess\v%s\vtype\vcontent\n", node)
 	colours := []string{dim}
 	for _, c := range shown {
-		i, invoked, outcome := lastOp(c), "–", c.Outcome.String()
+		i, invoked := lastOp(c), "–"
+		outcome, colour := typeCell(c.Outcome, h.Process(i))
 		if h.Type(c.Begin) == histories.Invoke {
 			invoked = fmt.Sprint(c.Begin)
 		}
@@ -97,7 +98,7 @@ func (t text) calls(a checker.Anomaly, said string, most int) {
 			outcome = "open"
 		}
 		fmt.Fprintf(tw, "  %d\v%s\v%s\v%s\v%s\v%s\v%s\n", i, invoked, seconds(h.Time(i)), t.in.label(h.Process(i).String()), t.in.label(h.Node(i)), outcome, callText(h, c, words))
-		colours = append(colours, typeColours[c.Outcome])
+		colours = append(colours, colour)
 	}
 	tw.Flush()
 	t.lines(table.String(), colours)

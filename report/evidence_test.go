@@ -45,7 +45,7 @@ func TestStepsFollowTheCalls(t *testing.T) {
 	}}, Minimal: []Minimal{{File: "f", Ops: 5, Command: "torture check f"}}}
 	const block = `
 G1c: a cycle
-  op  invoked  time    process
+  op  invoked  time    process  type  content
   1   1        0.000s  1        open  txn [["append","y",4]]
   3   0        0.000s  0        info  txn [["append","x",3]] (crash)
   4   2        0.000s  2        ok    txn [["r","x",[11,12,13,…5 more…,3,…4 more…,23,24,25]]]

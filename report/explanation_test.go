@@ -48,7 +48,7 @@ func TestStepsAndEvidenceFollowTheExplainedAnomaly(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, page := b.String(), render(t, "steps", in)
-	if !strings.Contains(text, "\n    op 1  n2 delivered “broadcast 1”\n") || strings.Count(text, "info  deliver") != 2 {
+	if !strings.Contains(text, "\n    op 1  n2 delivered “broadcast 1”\n") || strings.Count(text, "event  deliver") != 2 {
 		t.Errorf("want a line for each step, and each op once:\n%s", text)
 	}
 	if !strings.Contains(page, "<li><span>op 1</span> n2 delivered “broadcast 1”</li>") {

@@ -3,6 +3,7 @@ package report
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -26,7 +27,7 @@ func TestOutagesOfARealSystem(t *testing.T) {
 	} {
 		var b histories.Builder
 		for i := range 3 + c.successes {
-			begin := histories.Op{Type: histories.Invoke, Process: histories.Process(i), Node: "n1", F: c.f}
+			begin := histories.Op{Time: histories.Time(time.Second), Type: histories.Invoke, Process: histories.Process(i), Node: "n1", F: c.f}
 			end := begin
 			if end.Type = histories.OK; i < 3 {
 				end.Type, end.Error = histories.Fail, c.err
@@ -35,7 +36,7 @@ func TestOutagesOfARealSystem(t *testing.T) {
 				t.Fatal("the history is malformed")
 			}
 		}
-		if got := away(store.Manifest{System: true}, b.History()); strings.HasPrefix(got, "most requests failed or timed out for 2s at n1") != c.away {
+		if got := away(store.Manifest{System: true}, b.History()); strings.HasPrefix(got, "most requests failed or timed out for 1s at n1") != c.away {
 			t.Errorf("%+v: got %q", c, got)
 		}
 		if got := away(store.Manifest{}, b.History()); got != "" {

@@ -288,7 +288,7 @@ func (t text) anomalies(lines int) {
 		if len(a.Steps) > 0 {
 			t.evidence(a, most)
 		} else {
-			t.anomaly(a, i == 0 && shown > 0)
+			t.anomaly(a)
 		}
 		apart = shown > 0
 	}
@@ -424,15 +424,14 @@ func (t text) heading(a checker.Anomaly) {
 	}
 }
 
-// anomaly writes one anomaly of a run with its ops. If header is true, the names of the
-// columns precede the ops.
-func (t text) anomaly(a checker.Anomaly, header bool) {
+// anomaly writes one anomaly of a run with its ops.
+func (t text) anomaly(a checker.Anomaly) {
 	t.heading(a)
 	table := &strings.Builder{}
 	tw := tabwriter.NewWriter(table, 0, 0, 2, ' ', 0)
 	var colours []string
-	if header {
-		fmt.Fprintln(tw, "  op\ttime\tprocess\tnode\t\t")
+	if len(a.Ops) > 0 {
+		fmt.Fprintln(tw, "  op\ttime\tprocess\tnode\ttype\tcontent")
 		colours = append(colours, dim)
 	}
 	for i, index := range a.Ops {
@@ -445,8 +444,9 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 			continue
 		}
 		op := t.in.History.At(index)
-		fmt.Fprintf(tw, "  %d\t%s\t%s\t%s\t%s\t%s\n", index, seconds(op.Time), t.in.label(op.Process.String()), t.in.label(op.Node), op.Type, opText(op, textValue))
-		colours = append(colours, typeColours[op.Type])
+		typ, colour := typeCell(op.Type, op.Process)
+		fmt.Fprintf(tw, "  %d\t%s\t%s\t%s\t%s\t%s\n", index, seconds(op.Time), t.in.label(op.Process.String()), t.in.label(op.Node), typ, opText(op, textValue))
+		colours = append(colours, colour)
 	}
 	tw.Flush()
 	t.lines(table.String(), colours)
@@ -460,6 +460,15 @@ func (t text) anomaly(a checker.Anomaly, header bool) {
 	for _, line := range a.Log {
 		fmt.Fprintf(t, "    %s\n", logLine(line))
 	}
+}
+
+// typeCell returns the type of an op for a table, and the colour of its row. A record of a node or of
+// the harness is an "event": the history stores it as info, which reads as an unknown outcome.
+func typeCell(typ histories.Type, p histories.Process) (name, colour string) {
+	if typ == histories.Info && !p.Client() && !p.Nemesis() {
+		return "event", ""
+	}
+	return typ.String(), typeColours[typ]
 }
 
 // logLine returns a line of a node's log in a form that is safe for a terminal.

@@ -42,8 +42,8 @@ func (tr *Trial) checkAnswers() error {
 	for _, p := range timelyServices(slices.Concat(s.Nodes, s.Jobs, s.Bystanders)) {
 		switch least := outage.LeastTimeout(p.Within); {
 		case !slices.ContainsFunc(p.Nodes, takesClients):
-			errs = append(errs, fmt.Errorf("service %s has answers-within, but takes no clients, so torture cannot time its answers: "+
-				"move the key to the service that takes clients", p.role))
+			errs = append(errs, fmt.Errorf("service %s has answers-within, but serves no clients, so torture cannot time its answers: "+
+				"move the key to the service that serves clients", p.role))
 		case tr.Manifest.Timeout < least:
 			errs = append(errs, fmt.Errorf("service %s promises answers within %v, but clients give up after %v, so a late answer would not show: "+
 				"pass --timeout %v or more", p.role, p.Within, tr.Manifest.Timeout, least))

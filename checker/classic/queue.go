@@ -56,7 +56,7 @@ func declareQueue() checker.Declaration {
 		Name:    "queue",
 		Doc:     "every element dequeued was enqueued before, in any order: enqueue v, dequeue → v, drain → [v, …]",
 		Kinds:   kinds.Names("queue"),
-		Looks:   "each dequeue against the enqueues that had begun",
+		Looks:   "whether each dequeued element had been enqueued",
 		New:     checker.Bind(queueFrom),
 		Options: map[string]string{"init": initialElements},
 		Example: "--option init=[1,2]",

@@ -46,7 +46,7 @@ func declareUniqueIDs() checker.Declaration {
 		Name:  "unique-ids",
 		Doc:   "no id is given out twice: generate → id",
 		Kinds: kinds.Names("unique-ids"),
-		Looks: "each id against all others",
+		Looks: "whether all ids are unique",
 		New:   checker.Plain(UniqueIDs),
 	}
 }

@@ -197,7 +197,7 @@ func (s *sweep) conclude() {
 	}
 	s.Stats["acquires"], s.Stats["releases"] = s.acquires, s.releases
 	if s.releases > 0 {
-		s.Looked("releases, against the acquires of their process")
+		s.Looked("whether each release agrees with its client's acquires")
 	}
 	switch {
 	case s.LeaseTime > 0:

@@ -134,7 +134,7 @@ func declareCounter() checker.Declaration {
 		Name:  "counter",
 		Doc:   "every read lies within the bounds that the adds allow: add n, read → n; one counter for each key",
 		Kinds: kinds.Names("counter"),
-		Looks: "each read against the bounds of its counter",
+		Looks: "whether each read of a counter lies within the bounds that the adds allow",
 		New:   checker.BindChecked(counterByName),
 		Options: map[string]string{
 			"init":    "the initial value, or an object with one for each key",
@@ -184,7 +184,7 @@ func (s *counters) finish() {
 		s.Skipped(subset)
 		return
 	}
-	s.Looked("each final read against the sums of the adds")
+	s.Looked("whether each final read is a possible sum of the adds")
 	s.Skipped(subset + ", before the final reads")
 }
 

@@ -59,7 +59,7 @@ func TestEventualCounter(t *testing.T) {
 		o           CounterOptions
 		calls, says string
 	}{
-		{CounterOptions{}, "0 add? 4; 1 read 3; 9 read 4", ": valid [each read against the bounds of its counter each final read against the sums"},
+		{CounterOptions{}, "0 add? 4; 1 read 3; 9 read 4", ": valid [whether each read of a counter lies within the bounds that the adds allow whether each final read is a possible sum"},
 		{CounterOptions{Strict: true}, "0 add? 4; 9 read 3", "not-a-sum"},
 		{CounterOptions{Init: 10}, "0 add 1; 0 add? 4; 9 read 15", ": valid"},
 		{CounterOptions{Initial: 10}, "0 add 1; 0 add? 4; 9 read 14", "returned 14, but the acknowledged adds make it 11, and no subset of the 1 others amounts to 3"},

@@ -198,7 +198,7 @@ func declareSet() checker.Declaration {
 		Name:    "set",
 		Doc:     "the last read and every final read return all elements added: add v, read → [v, …]; one set for each key",
 		Kinds:   kinds.Names("set"),
-		Looks:   "the last read and the final reads of each set, against all adds",
+		Looks:   "whether the last read and the final reads of each set agree with the adds",
 		New:     checker.Bind(setFrom),
 		Options: map[string]string{"init": initialElements},
 		Example: "--option init=[1,2]",

@@ -106,7 +106,7 @@ func declareSetFull() checker.Declaration {
 		Name:   "set-full",
 		Doc:    "every element added is in all reads from some time on: add v, read → [v, …]; one set for each key",
 		Kinds:  kinds.Names("set-full"),
-		Looks:  "every read of each set, against all adds",
+		Looks:  "whether every read of a set agrees with the adds",
 		New:    checker.Bind(setFullFrom),
 		Fields: []string{catchup.Overdue},
 		Options: map[string]string{

@@ -74,7 +74,7 @@ func declareWatch() checker.Declaration {
 		Name:   "watch",
 		Doc:    `watches return all changes once and in order: write v → revision, watch {"after":revision} → [event, …]`,
 		Kinds:  kinds.Names("watch"),
-		Looks:  "the changes of each watch against the writes and all other watches: order, gaps and duplicates",
+		Looks:  "whether each watch agrees with the writes and with other watches: order, gaps and duplicates",
 		New:    checker.Plain(Watch),
 		Fields: []string{catchup.Overdue},
 	}
@@ -110,7 +110,7 @@ func (c watchTotals) conclude(f *witness.Findings) {
 		f.Looked("one order of revisions across all keys")
 	}
 	if c.progress > 0 {
-		f.Looked("progress events against the changes before them")
+		f.Looked("whether a watch delivers all earlier changes before a progress event")
 	}
 	switch {
 	case c.writes == 0:

@@ -131,7 +131,7 @@ func (j judge) judgeProbe(p *Probe, property string) (collapsed bool) {
 	return false
 }
 
-// servedClasses returns the names of the operations that have succeeded, such as " (read, write)".
+// servedClasses returns a remark in parentheses that names the operations that have succeeded.
 func (p *Probe) servedClasses() string {
 	var names []string
 	for _, c := range p.calls {
@@ -142,7 +142,7 @@ func (p *Probe) servedClasses() string {
 	if slices.Sort(names); len(names) == 0 {
 		return " (only refusals that were usual before the faults)"
 	}
-	return " (" + strings.Join(names, ", ") + ")"
+	return " (operations that succeeded: " + strings.Join(names, ", ") + ")"
 }
 
 // describe returns a sentence about a loss, and the calls that show it.

@@ -47,7 +47,7 @@ var rules = []rule{
 			return ofKinds("no-recovery")(e, a, timely) && fact.PartlyServed.In(a.Facts)
 		},
 		says: func(e *evidence, a anomaly) string {
-			return fmt.Sprintf("%s; torture cannot see the cause. If the system limits its rate, lower --rate (now %g/s)", a.Why, e.Manifest.Rate)
+			return fmt.Sprintf("%s; torture cannot see the cause. If the system limits its rate, lower --rate (currently %g/s)", a.Why, e.Manifest.Rate)
 		}},
 	{code: "external", effect: unknown, onward: true,
 		when:   func(e *evidence) bool { return e.External },

@@ -159,7 +159,7 @@ func (s *scene) spread() string {
 		return "the one " + when + crash
 	case 2*kept > d.Missing: // the stretches have too many kept writes for that word
 	case n == 1:
-		return "they were " + when + crash
+		return "they form one stretch, " + when + crash
 	case d.Missing > 2*n:
 		return plural.Number(n) + " stretches, " + when + crash
 	}

@@ -67,16 +67,16 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 	var unseen []string
 	for _, why := range r.Reasons {
 		if why.Code == verdict.RateLimit {
-			more.say(fmt.Sprintf("a lower --rate (now %g/s)", m.Rate))
+			more.say(fmt.Sprintf("a lower --rate (currently %g/s)", m.Rate))
 		}
 	}
 	overloaded := r.Excused() && r.Verdict != checker.Invalid
 	if overloaded {
 		more.say("a machine with less other work")
 		if m.Nodes > 1 && takesNodesFlag(m) {
-			more.say(fmt.Sprintf("fewer --nodes (now %d)", m.Nodes))
+			more.say(fmt.Sprintf("fewer --nodes (currently %d)", m.Nodes))
 		}
-		more.say(fmt.Sprintf("a lower --rate (now %g/s)", m.Rate))
+		more.say(fmt.Sprintf("a lower --rate (currently %g/s)", m.Rate))
 	}
 	if r.Verdict != checker.Vacuous {
 		return more
@@ -87,11 +87,11 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			return name == family
 		})
 	}
-	longer := tip{fmt.Sprintf("a longer --time-limit (now %v)", m.TimeLimit), "time-limit", max(2*m.TimeLimit, 2*m.TimeLimitMax, longEnough).String()}
+	longer := tip{fmt.Sprintf("a longer --time-limit (currently %v)", m.TimeLimit), "time-limit", max(2*m.TimeLimit, 2*m.TimeLimitMax, longEnough).String()}
 	if extended {
-		longer.text = fmt.Sprintf("a longer --time-limit (now up to %v)", m.TimeLimitMax)
+		longer.text = fmt.Sprintf("a longer --time-limit (currently up to %v)", m.TimeLimitMax)
 	}
-	fewerKinds := fmt.Sprintf("fewer kinds of faults in --nemesis (now %d)", len(m.Nemesis))
+	fewerKinds := fmt.Sprintf("fewer kinds of faults in --nemesis (currently %d)", len(m.Nemesis))
 	if slices.ContainsFunc(r.Anomalies, neverInjected) {
 		fewerKinds += ": they take turns"
 	}
@@ -104,7 +104,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			more.add(keepServing(m, overloaded)...)
 		}
 		if more.add(longer); keepsUp && !overloaded {
-			more.say(fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+			more.say(fmt.Sprintf("a higher --rate (currently %g/s)", m.Rate))
 		}
 		if len(m.Nemesis) > 1 && !m.Schedule {
 			more.say(fewerKinds)
@@ -116,7 +116,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 		points, pointless := fact.Points.In(a.Facts)
 		switch {
 		case fact.NoLeader.In(a.Facts):
-			more.say("another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (now "+m.Aim+")")
+			more.say("another probe leader: "+store.LogName+" has each node's answer to this one", "another --aim (currently "+m.Aim+")")
 		case fact.Obstacles.In(a.Facts) != nil && m.Schedule:
 			more.say(fmt.Sprintf("a schedule in which %s does not overlap with %s", kind, strings.Join(fact.Obstacles.In(a.Facts), ", ")))
 		case fact.Obstacles.In(a.Facts) != nil:
@@ -129,7 +129,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 		case neverInjected(a) && has("trigger-not-fired"): // the kind has waited for its event
 		case neverInjected(a) && !m.Schedule:
 			more.add(longer)
-			more.say(fmt.Sprintf("a shorter --interval (now %v)", m.Interval))
+			more.say(fmt.Sprintf("a shorter --interval (currently %v)", m.Interval))
 			if len(m.Nemesis) > 1 {
 				more.say(fewerKinds)
 			}
@@ -137,11 +137,11 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			more.say("report.html, which shows why no write succeeded before the power loss")
 			more.add(longer)
 		case pointless && points > 0:
-			more.say("report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+			more.say("report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (currently %g/s)", m.Rate))
 		case pointless, fact.NoWrites.In(a.Facts):
 			more.say("a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
 		case fact.NoTraffic.In(a.Facts) && faultkind.Of(kind).Connections:
-			more.say("an --aim at services that call each other, over lasting connections for blackhole", fmt.Sprintf("a higher --rate (now %g/s)", m.Rate))
+			more.say("an --aim at services that call each other, over lasting connections for blackhole", fmt.Sprintf("a higher --rate (currently %g/s)", m.Rate))
 			more.add(longer)
 		case fact.NoTraffic.In(a.Facts):
 			more.say("the nodes' logs, which may show why they do not talk to each other")
@@ -158,7 +158,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			more.say(fmt.Sprintf("report.html, which shows why no %s operation succeeded", kind))
 			more.add(longer)
 		case family == "final-never-ok":
-			more.say(fmt.Sprintf("a longer --recovery (now %v)", m.Recovery), fmt.Sprintf("a longer --timeout (now %v)", m.Timeout))
+			more.say(fmt.Sprintf("a longer --recovery (currently %v)", m.Recovery), fmt.Sprintf("a longer --timeout (currently %v)", m.Timeout))
 		}
 	}
 	if len(unseen) > 0 {
@@ -171,7 +171,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 func apart(m store.Manifest, kind string, obstacles []string) tip {
 	rest := slices.DeleteFunc(slices.Clone(m.Nemesis), func(k string) bool { return k != kind && slices.Contains(obstacles, k) })
 	if len(rest) == len(m.Nemesis) {
-		return tip{text: fmt.Sprintf("a longer --interval (now %v), so that %s faults do not overlap", m.Interval, kind)}
+		return tip{text: fmt.Sprintf("a longer --interval (currently %v), so that %s faults do not overlap", m.Interval, kind)}
 	}
 	kinds := strings.Join(rest, ",")
 	return tip{fmt.Sprintf("--nemesis %s, so that no other fault is in the way of %s", kinds, kind), "nemesis", kinds}
@@ -189,7 +189,7 @@ func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) (more []strin
 	case on == nemesis.OnSend && m.Schedule:
 		return []string{"targets in the schedule that send to params.trigger.to, or a longer params.trigger.within"}
 	case on == nemesis.OnSend && m.Aim != "":
-		return []string{fmt.Sprintf("an --aim at victims that send to the trigger's receiver (now %s)", m.Aim)}
+		return []string{fmt.Sprintf("an --aim at victims that send to the trigger's receiver (currently %s)", m.Aim)}
 	case on == nemesis.OnSend:
 		return []string{"victims that send to the trigger's receiver, such as --aim app with --trigger send:db"}
 	case m.Schedule:
@@ -199,14 +199,14 @@ func triggerAdvice(m store.Manifest, on string, a checker.Anomaly) (more []strin
 			more = append(more, "pause or partition in --nemesis, which end fast enough to leave room at the event")
 		}
 		if m.Budget != "all" {
-			more = append(more, fmt.Sprintf("a larger --budget (now %s), or more nodes", m.Budget))
+			more = append(more, fmt.Sprintf("a larger --budget (currently %s), or more nodes", m.Budget))
 		}
 		return more
 	case on == nemesis.OnLeader:
 		if !injectsAny(m, nemesis.Kill, nemesis.Partition) {
 			more = append(more, "a fault in --nemesis that deposes the leader, such as kill or partition")
 		}
-		return append(more, fmt.Sprintf("a longer --interval (now %v), if a failover takes long", m.Interval))
+		return append(more, fmt.Sprintf("a longer --interval (currently %v), if a failover takes long", m.Interval))
 	}
 	return []string{"another pattern: the nodes' logs are in nodes/NODE/" + store.NodeLogName + ", and lines before the first operation do not count"}
 }
@@ -243,7 +243,7 @@ func exceedsMinority(m store.Manifest) bool {
 // flags that the run has already, and never both a smaller and a larger budget.
 func keepServing(m store.Manifest, overloaded bool) []tip {
 	const spare = "--aim at nodes that the system can do without"
-	smaller := fmt.Sprintf("a smaller --budget (now %s)", m.Budget)
+	smaller := fmt.Sprintf("a smaller --budget (currently %s)", m.Budget)
 	ownSystem := m.Services != nil
 	listsMany := strings.Contains(m.Aim, ",") && 2*(strings.Count(m.Aim, ",")+1) >= m.Nodes
 	mayNeedBudget := aimsAtMajority(m.Aim) || listsMany && exceedsMinority(m) // a smaller budget may forbid the aim
@@ -253,9 +253,9 @@ func keepServing(m store.Manifest, overloaded bool) []tip {
 	case m.Schedule:
 		return []tip{{text: "faults with fewer victims in the schedule"}}
 	case aimsAtMajority(m.Aim) && ownSystem: // a smaller budget would forbid this aim
-		return []tip{{text: fmt.Sprintf("%s (now %s)", spare, m.Aim)}}
+		return []tip{{text: fmt.Sprintf("%s (currently %s)", spare, m.Aim)}}
 	case !ownSystem && mayNeedBudget && m.Nodes > 2:
-		return []tip{{fmt.Sprintf("--aim one (now %s), so that enough nodes are left to answer", m.Aim), "aim", "one"}}
+		return []tip{{fmt.Sprintf("--aim one (currently %s), so that enough nodes are left to answer", m.Aim), "aim", "one"}}
 	case exceedsMinority(m) && ownSystem:
 		return []tip{{text: spare}, {text: smaller}}
 	case ownSystem:
@@ -267,5 +267,5 @@ func keepServing(m store.Manifest, overloaded bool) []tip {
 	case overloaded: // the advice is fewer nodes
 		return nil
 	}
-	return []tip{{text: fmt.Sprintf("more --nodes (now %d), so that enough are left to answer", m.Nodes)}}
+	return []tip{{text: fmt.Sprintf("more --nodes (currently %d), so that enough are left to answer", m.Nodes)}}
 }

@@ -161,18 +161,18 @@ func TestAdviceNamesWhatLeftTooFewNodes(t *testing.T) {
 		m    store.Manifest
 		want string // the beginning of the only advice
 	}{
-		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "all", Budget: "all"}, "--aim one (now all)"},
-		{store.Manifest{Nemesis: kill, Nodes: 9, Aim: "partition=halves; kill=majority", Budget: "all"}, "--aim one (now partition"},
-		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "n1,n2,n3", Budget: "all"}, "--aim one (now n1,n2,n3)"},
-		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "primaries", Budget: "all"}, "a smaller --budget (now all)"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "all", Budget: "all"}, "--aim one (currently all)"},
+		{store.Manifest{Nemesis: kill, Nodes: 9, Aim: "partition=halves; kill=majority", Budget: "all"}, "--aim one (currently partition"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "n1,n2,n3", Budget: "all"}, "--aim one (currently n1,n2,n3)"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Aim: "primaries", Budget: "all"}, "a smaller --budget (currently all)"},
 		{store.Manifest{Nemesis: kill, Nodes: 2, Aim: "all", Budget: "all"}, "more --nodes"},
-		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "all"}, "a smaller --budget (now all)"},
-		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "3; voter=3"}, "a smaller --budget (now 3"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "all"}, "a smaller --budget (currently all)"},
+		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "3; voter=3"}, "a smaller --budget (currently 3"},
 		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "2"}, "--aim one, "},
 		{store.Manifest{Nemesis: kill, Nodes: 3, Aim: "one", Budget: "minority"}, "more --nodes"},
 		{store.Manifest{Nemesis: kill, Nodes: 2, Aim: "one", Budget: "1"}, "more --nodes"},
 		{store.Manifest{Nemesis: kill, Nodes: 5, Budget: "all", Schedule: true}, "faults with fewer victims"},
-		{store.Manifest{Nemesis: kill, Nodes: 1, Aim: "all", Budget: "minority", Services: []string{"db"}}, "--aim at nodes that the system can do without (now all)"},
+		{store.Manifest{Nemesis: kill, Nodes: 1, Aim: "all", Budget: "minority", Services: []string{"db"}}, "--aim at nodes that the system can do without (currently all)"},
 		{store.Manifest{Nodes: 5, Budget: "all"}, ""},
 	} {
 		got := keepServing(c.m, false)

@@ -35,6 +35,7 @@ func (g *Gaps) add(seed []sim.Gap) {
 }
 
 func (g *Gaps) String() string {
-	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of %d kinds of crash points (places in a node's handling of an event), including %d of the %d just before or after a disk write, fsync or send",
+	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of the %d kinds of crash points that their event handlers reached\n"+
+		"  counting only the points just before or after a disk write, fsync or send: %d of %d",
 		g.Crashed, g.Occurred, g.SharpHit, g.Sharp)
 }

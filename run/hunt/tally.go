@@ -290,7 +290,7 @@ func (t *Tally) String() string {
 		fmt.Fprintf(&b, "\n  not counted as a violation, because the machine was overloaded or torture stalled: %s in %s", kind, seeds(t.Excused[kind]))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(t.Permitted)) {
-		fmt.Fprintf(&b, "\n  permitted anomaly: %s in %s", kind, seeds(t.Permitted[kind]))
+		fmt.Fprintf(&b, "\n  permitted anomaly (not counted as a violation): %s in %s", kind, seeds(t.Permitted[kind]))
 	}
 	if t.Gaps != nil {
 		fmt.Fprintf(&b, "\n%s", t.Gaps)

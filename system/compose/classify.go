@@ -98,7 +98,7 @@ func keepClients(services []*service) {
 		}
 		for _, s := range filter(services, fits) {
 			if !s.stated {
-				s.kind, s.why = treat.Node, "no other service takes clients"
+				s.kind, s.why = treat.Node, "no other service serves clients"
 			}
 		}
 	}

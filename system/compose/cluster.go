@@ -97,7 +97,7 @@ func (r *reader) member(s *service, n system.Node) system.Node {
 		n.Port, n.Ports = s.port.apply(n.Port)
 	}
 	if n.Portless && !n.Internal {
-		r.wrong(s.at(), "service %s has no port, so it cannot take clients. Pass --treat %[1]s=internal, or --port %[1]s=PORT", s.Name)
+		r.wrong(s.at(), "service %s has no port, so it cannot serve clients. Pass --treat %[1]s=internal, or --port %[1]s=PORT", s.Name)
 	}
 	if n.Portless && n.Alive.Speaks() {
 		r.wrong(s.at(), "service %s has no port, so its probe alive cannot make requests. Use a probe with exec, or give the service a port", s.Name)

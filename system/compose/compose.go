@@ -100,7 +100,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	}
 	r.checkSupport(services)
 	if len(r.mistakes) == 0 && ofFlags == nil && len(p.System.Serving()) == 0 {
-		r.wrong(r.roots[0].near("services"), "no service takes clients. Name one with --treat SERVICE=node")
+		r.wrong(r.roots[0].near("services"), "no service serves clients. Name one with --treat SERVICE=node")
 	}
 	var errs []error
 	for _, text := range texts(r.mistakes) {

@@ -53,7 +53,7 @@ func (r *reader) tierDoubt(serving, all []*service) string {
 	if len(tiers) < 2 || !slices.ContainsFunc(tiers, func(s *service) bool { return !s.stated }) {
 		return ""
 	}
-	line := "These services seem to run different programs, but all take clients: " + joinNames(tiers, "", ", ")
+	line := "These services seem to run different programs, but all serve clients: " + joinNames(tiers, "", ", ")
 	tiers = prefer(tiers, func(s *service) bool {
 		return slices.ContainsFunc(filter(serving, s.mayShareRole), (*service).isChosenEntry)
 	})

@@ -83,7 +83,7 @@ func TestApplicationCannotPromiseWhatClientsDoNotSee(t *testing.T) {
 	impatient, internal := promising(), newApplicationRun(1)
 	impatient.Timeout = 600 * time.Millisecond
 	internal.system.Nodes[1].AnswersWithin = 1
-	for want, r := range map[string]applicationRun{"pass --timeout 700ms or more": impatient, "service app has answers-within, but takes no clients": internal} {
+	for want, r := range map[string]applicationRun{"pass --timeout 700ms or more": impatient, "service app has answers-within, but serves no clients": internal} {
 		if _, err := r.trial(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

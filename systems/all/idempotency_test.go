@@ -276,8 +276,8 @@ func TestResultNamesTheRepeatsAndTheDownstream(t *testing.T) {
 	const delivery = "whether each applied request reaches the downstream service exactly once"
 	s := applicationSubject(1)
 	o := s.run(t, behaviour{})
-	if !slices.Contains(o.Checked, "requests that are repeated after a success, during another attempt, at another node and much later") || !slices.Contains(o.Checked, delivery) ||
-		!slices.Contains(o.Unchecked, "requests that are repeated after an unknown outcome: the run has no such request with a reply") {
+	if !slices.Contains(o.Checked, "idempotency of requests that are repeated after a success, during another attempt, at another node and much later") || !slices.Contains(o.Checked, delivery) ||
+		!slices.Contains(o.Unchecked, "idempotency of requests that are repeated after an unknown outcome: no such repeat was sent and answered") {
 		t.Errorf("checked %q, skipped %q", o.Checked, o.Unchecked)
 	}
 	s.Variants = []string{variant.None}

@@ -130,7 +130,7 @@ func declare() checker.Declaration {
 		Doc:     "a circuit breaker stops calls of a failing dependency, and only those",
 		Kinds:   kinds.Names("breaker"),
 		Timely:  []string{"stalled"},
-		Looks:   "circuit breakers: transitions, and calls that pass",
+		Looks:   "circuit breakers: their state transitions, and which calls they admit",
 		Records: true,
 		New:     checker.Bind(Check),
 		Options: map[string]string{

@@ -21,10 +21,10 @@ func (j *judge) prepareOutcomes() {
 		return
 	}
 	if j.replies = replies.New(j.h); j.replies == nil {
-		j.Skipped("results against the dependency's replies: it recorded none")
+		j.Skipped("whether breakers classify the dependency's replies correctly: it recorded none")
 		return
 	}
-	j.Looked("results against the dependency's replies")
+	j.Looked("whether breakers classify the dependency's replies correctly")
 	for i := range j.h.Len() {
 		j.nodes.Of(j.h.Process(i))
 	}

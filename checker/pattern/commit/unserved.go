@@ -74,7 +74,7 @@ func (c *check) checkUnserved() {
 		}
 	}
 	if judged > 0 {
-		c.Looked("transactions that do not need the nodes out of service")
+		c.Looked("availability of transactions whose participants are all reachable, while another node is not")
 	}
 }
 

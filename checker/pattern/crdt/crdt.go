@@ -140,7 +140,7 @@ func Check(o Options) checker.Checker {
 			f.Skipped("convergence: there is no final read after the last fault was healed")
 		}
 		if vectors > 0 {
-			f.Looked("reads against the updates in their vv")
+			f.Looked("whether each read agrees with the updates in its version vector")
 			f.Skipped("causal order in which updates arrive")
 		} else {
 			f.Skipped("value of each read: none has vv")
@@ -167,7 +167,7 @@ func declare() checker.Declaration {
 		Doc:     "replicas with the same updates are equal, and all receive every update",
 		Kinds:   kinds.Names("crdt"),
 		Timely:  []string{"undelivered", "divergence", "stalled"},
-		Looks:   "values read against values written",
+		Looks:   "whether the values read were written, or lie within a counter's bounds",
 		Records: true,
 		Fields:  []string{"dot", "vv", "observed", "ts", "ctx"},
 		New:     checker.Bind(Check),

@@ -180,7 +180,7 @@ func declare() checker.Declaration {
 		Doc:     "replicas exchange all updates, lose none and become equal",
 		Kinds:   kinds.Names("gossip"),
 		Timely:  []string{"undelivered", "divergence", "stalled"},
-		Looks:   "uniqueness of dots",
+		Looks:   "whether each update has a unique ID (its dot: replica and counter)",
 		Records: true,
 		Fields:  []string{"dot", "dots", "ctx", "ts", "by"},
 		New:     checker.Bind(Check),
@@ -288,17 +288,17 @@ func (g *gossip) conclude() {
 	}
 	g.Stats["updates"], g.Stats["reads"], g.Stats["states"], g.Stats["end-judged"] = g.updates, g.reads, g.states, g.ended && g.judgesEnd()
 	if g.states > 0 {
-		g.Looked("replicas' states against the updates that they know")
+		g.Looked("whether each replica's state agrees with the updates that it has received")
 	} else {
 		g.Skipped("states of replicas: none is on record")
 	}
 	if g.contexts > 0 {
-		g.Looked("reads against the updates that the replica knows")
+		g.Looked("whether each read agrees with the updates that its replica had received")
 	} else if g.reads > 0 {
 		g.Skipped("missing versions in reads: none has ctx")
 	}
 	if g.forwarded > 0 {
-		g.Looked("forwarded writes against the versions read before")
+		g.Looked("whether a forwarded write replaces an acknowledged version that its coordinator had not seen")
 	}
 	if g.hasRequests && g.Remembers == 0 {
 		g.Skipped("repeated requests: the option remembers is not set")

@@ -18,10 +18,10 @@ func (r *retries) prepareOutcomes() {
 		return
 	}
 	if r.replies = replies.New(r.h); r.replies == nil {
-		r.Skipped("ends of attempts against the dependency's replies: it recorded none")
+		r.Skipped("whether callers classify the dependency's replies correctly: it recorded none")
 		return
 	}
-	r.Looked("ends of attempts against the dependency's replies")
+	r.Looked("whether callers classify the dependency's replies correctly")
 	r.timeouts.Timeout = r.o.Timeout
 	r.timeouts.Timeline = progress.Of(r.Findings, "timeouts of attempts", r.h, r.nodes.Names, r.o.Timeout)
 }

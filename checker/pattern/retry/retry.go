@@ -127,7 +127,7 @@ func declare() checker.Declaration {
 		Doc:     "callers repeat failed calls by the rules of exponential backoff",
 		Kinds:   kinds.Names("retry"),
 		Timely:  []string{"abandoned", "delay-too-long", "stalled"},
-		Looks:   "retries: their number and order, final errors, effects",
+		Looks:   "retries: their number, order and effects, and that none follows a non-retryable error",
 		Records: true,
 		New:     checker.Bind(Check),
 		Options: map[string]string{

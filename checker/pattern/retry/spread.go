@@ -57,7 +57,7 @@ func (s *spread) judge(f *checker.Findings) {
 	if len(s.retries) == 0 {
 		return
 	}
-	f.Looked("distribution of the delays")
+	f.Looked("jitter of the delays between retries")
 	slices.SortStableFunc(s.retries, func(a, b planned) int {
 		return cmp.Or(cmp.Compare(a.n, b.n), cmp.Compare(a.failed, b.failed))
 	})

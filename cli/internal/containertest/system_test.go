@@ -227,7 +227,7 @@ func TestContainerStranger(t *testing.T) {
 `, s.image))
 		d, dir := s.run(t, "--compose", file, "--nemesis", "partition", "--aim", "leader", "--time-limit", "3s")
 		d.Want(t, clitest.ExitVacuous, "no partition fault was injected; no node ever passed the probe leader", "another probe leader")
-		if strings.Contains(d.String(), "anomal") || strings.Contains(d.String(), "--interval (now") || !strings.Contains(clitest.Read(t, dir, store.LogName), `lacks \"Pong\"`) {
+		if strings.Contains(d.String(), "anomal") || strings.Contains(d.String(), "--interval (") || !strings.Contains(clitest.Read(t, dir, store.LogName), `lacks \"Pong\"`) {
 			t.Errorf("misleading advice, or the log lacks the answer: %s", d)
 		}
 	})

@@ -52,7 +52,7 @@ func (cl *Cluster) describeWaits(now time.Time) string {
 	var parts []string
 	for _, probe := range []string{"alive", "ready"} {
 		if len(nodes[probe]) > 0 {
-			parts = append(parts, fmt.Sprintf("the probe %s of %s", probe, strings.Join(nodes[probe], ", ")))
+			parts = append(parts, fmt.Sprintf("%s to be %s", strings.Join(nodes[probe], ", "), probe))
 		}
 	}
 	if len(parts) == 0 {

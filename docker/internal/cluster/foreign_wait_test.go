@@ -32,8 +32,8 @@ func TestASlowStartIsAnnounced(t *testing.T) {
 		time.Sleep(time.Hour)
 	})
 	want := []string{
-		"waiting for the probe alive of n1, n3 and the probe ready of n2, at most 3m50s more",
-		"waiting for the probe alive of n3 and the probe ready of n2, at most 2m50s more",
+		"waiting for n1, n3 to be alive and n2 to be ready, at most 3m50s more",
+		"waiting for n3 to be alive and n2 to be ready, at most 2m50s more",
 	}
 	if !slices.Equal(said, want) {
 		t.Errorf("got %q, want %q", said, want)

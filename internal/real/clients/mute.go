@@ -112,6 +112,6 @@ func adviseTreat(nodes ...*candidate) string {
 	for _, c := range nodes {
 		settings = append(settings, c.Role+"=bystander")
 	}
-	return fmt.Sprintf("If such a service is no part of the cluster, pass --treat %s. If it is a part that takes no clients, write internal for bystander",
+	return fmt.Sprintf("If such a service is no part of the cluster, pass --treat %s. If it is a part that serves no clients, write internal for bystander",
 		strings.Join(slices.Compact(settings), ","))
 }

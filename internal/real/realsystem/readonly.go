@@ -28,7 +28,7 @@ func checkReadOnly(w targets.Workload, p targets.Params, s system.System) error 
 	}
 	names := strings.Join(nodes, ", ")
 	if len(nodes) == len(s.Serving()) {
-		return fmt.Errorf("all nodes that take clients are read-only (%s), so nothing could be written. Treat at least one as an ordinary node", names)
+		return fmt.Errorf("all nodes that serve clients are read-only (%s), so nothing could be written. Treat at least one as an ordinary node", names)
 	}
 	first, _, _ := gen.Ask(gen.Reads(1, w.Ops(p)), gen.NewContext(0, p.Nodes, p.Clients, nil, nil))
 	if first == nil || !gen.ReadOnly(*first) {
