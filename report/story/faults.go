@@ -176,7 +176,7 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 		what += " between " + s.time(since) + " and " + s.time(iv.Cure)
 	}
 	if since != iv.Inject && (early || ended) {
-		what += " (injected " + s.at(iv.Inject) + ")"
+		what += " (possibly since " + s.time(iv.Inject) + ", when its injection began)"
 	}
 	if iv.Cure >= 0 && s.matters(iv.Cure) && !iv.CuredWell {
 		what += " (its end was not verified)"

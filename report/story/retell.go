@@ -20,6 +20,8 @@ var (
 	opFirst   = regexp.MustCompile(`^op (\d+): `)
 	nameFirst = regexp.MustCompile(`^(\S+)( of \S+)?: `)
 	quotation = regexp.MustCompile(`"[^"]*"`)
+	// entryID matches the id of a log entry with its noun. An explanation describes the entry in its own words.
+	entryID = regexp.MustCompile(`\bentry (n\d+\.(?:term)?\d)`)
 	// token matches a reference to an op with the words around it, or a word.
 	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by|[Tt]he (?:strong|final) \w+) |\()?\bop (\d+)\b( read\b| sent\b| polled\b| told\b|(?: had)? delivered\b| acknowledged it\b| of the same client\b|\))?|` + word.String())
 )
@@ -70,6 +72,7 @@ func (s *scene) reason() string {
 	if s.bySessions() { // the sentence names its key again, and reference adds the nodes
 		why = opAtNode.ReplaceAllString(strings.TrimPrefix(why, s.Key+": "), "$1")
 	}
+	why = entryID.ReplaceAllString(why, "$1")
 	why = opRange.ReplaceAllString(why, "from op $1 until op $2, ")
 	why = opFirst.ReplaceAllString(why, "in op $1, ")
 	if m := nameFirst.FindStringSubmatch(why); m != nil {

@@ -63,7 +63,7 @@ func (p *check) undecided() string {
 func (p *check) lost() {
 	finals := p.finals()
 	if len(finals) == 0 {
-		p.Skipped("loss of acknowledged writes: no node recorded a final log")
+		p.Skipped("loss of acknowledged writes: no node reported its log at the end of the run")
 		return
 	}
 	p.Looked("loss of acknowledged writes")
@@ -127,8 +127,12 @@ calls:
 // no-truncate.
 func (p *check) converged() {
 	finals := p.finals()
-	if len(finals) < 2 || !p.end.Judged && p.end.From < p.h.Len() {
-		p.Skipped("convergence of the logs: fewer than two final logs, or a fault that was never healed")
+	if len(finals) < 2 {
+		p.Skipped("convergence of the logs: fewer than two nodes reported their log at the end of the run")
+		return
+	}
+	if !p.end.Judged && p.end.From < p.h.Len() {
+		p.Skipped("convergence of the logs: a fault was not healed before the final operations")
 		return
 	}
 	p.Looked("convergence of the logs")
@@ -170,7 +174,7 @@ func (p *check) converged() {
 		for _, op := range a {
 			if survived && want.from == 1 && !has[op] {
 				p.With(fact.IDs.Are(p.ops.Name(op))).With(fact.AtEnd.Holds()).
-					Addf("no-truncate", ops, "%s kept %s in its final log (op %d). The log of the primary, %s, does not have it (op %d)", who, p.ops.Name(op), got.by, other, want.by)
+					Addf("no-truncate", ops, "%s kept entry %s in its final log (op %d). The log of the primary, %s, does not have it (op %d)", who, p.ops.Name(op), got.by, other, want.by)
 				break
 			}
 		}

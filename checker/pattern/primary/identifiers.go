@@ -39,7 +39,7 @@ func (p *check) leads(i int, n int32, term uint64) {
 // idx, where it had put the write before in the same term. i is the record.
 func (p *check) reusedPosition(i int, n int32, idx uint64, before, op int32) {
 	by := p.ids.appended.Get(uint64(before)) - 1
-	p.Addf("id-reused", []int{by, i}, "op %d: %s appended %s at log position %d. The same term had %s at this position (op %d)",
+	p.Addf("id-reused", []int{by, i}, "op %d: %s appended entry %s at log position %d. The same term had entry %s at this position (op %d)",
 		i, p.nodes.Names[n], p.ops.Name(op), idx, p.ops.Name(before), by)
 }
 

@@ -174,7 +174,7 @@ func (p *check) onEntry(i int, n int32, log *replicaLog, idx uint64, name string
 		log.uncertain = false
 	}
 	if had := log.entries.Get(idx); had.by > 0 && had.op == op {
-		p.Addf("applied-twice", []int{had.by - 1, i}, "op %d: %s put %s at log position %d again. It had done so in op %d", i, who, p.ops.Name(op), idx, had.by-1)
+		p.Addf("applied-twice", []int{had.by - 1, i}, "op %d: %s put entry %s at log position %d again. It had done so in op %d", i, who, p.ops.Name(op), idx, had.by-1)
 		return nil
 	}
 	if !appends {
@@ -185,12 +185,12 @@ func (p *check) onEntry(i int, n int32, log *replicaLog, idx uint64, name string
 	}
 	if by := log.held.Get(uint64(op)); by > 0 {
 		if was := recordreader.Again[record.PrimaryApply](p.reader, by-1).Idx; log.entries.Get(uint64(was)).by == by {
-			p.Addf("applied-twice", []int{by - 1, i}, "op %d: %s put %s at log position %d. Its log has it at position %d already (op %d)", i, who, p.ops.Name(op), idx, was, by-1)
+			p.Addf("applied-twice", []int{by - 1, i}, "op %d: %s put entry %s at log position %d. Its log has it at position %d already (op %d)", i, who, p.ops.Name(op), idx, was, by-1)
 		}
 	}
 	known := p.orders.Get(idx)
 	if had := log.entries.Get(idx); appends && had.by > 0 && had.op != op {
-		p.Addf("durability-lost", []int{had.by - 1, i}, "op %d: %s put %s at log position %d. It had put %s there in op %d", i, who, p.ops.Name(op), idx, p.ops.Name(had.op), had.by-1)
+		p.Addf("durability-lost", []int{had.by - 1, i}, "op %d: %s put entry %s at log position %d. It had put entry %s there in op %d", i, who, p.ops.Name(op), idx, p.ops.Name(had.op), had.by-1)
 	}
 	switch {
 	case appends && p.wroteAsPrimary(appended.Term, n, log):
@@ -207,16 +207,16 @@ func (p *check) onEntry(i int, n int32, log *replicaLog, idx uint64, name string
 		}
 		p.positions.Put(uint64(op), idx+1)
 	case appends:
-		p.Addf("replica-wrote", []int{i}, "op %d: %s appended %s at log position %d, but is not the primary", i, who, p.ops.Name(op), idx)
+		p.Addf("replica-wrote", []int{i}, "op %d: %s appended entry %s at log position %d, but is not the primary", i, who, p.ops.Name(op), idx)
 		if len(known) > 0 && !slices.Contains(known, op) {
 			p.With(fact.IDs.Are(p.ops.Name(known[len(known)-1]))).
-				Addf("divergence", []int{i}, "op %d: %s has %s at log position %d. The primary has %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
+				Addf("divergence", []int{i}, "op %d: %s has entry %s at log position %d. The primary has entry %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
 		}
 	case len(known) == 0:
-		p.Addf("applied-unknown", []int{i}, "op %d: %s applied %s at log position %d. No primary had appended an entry there", i, who, p.ops.Name(op), idx)
+		p.Addf("applied-unknown", []int{i}, "op %d: %s applied entry %s at log position %d. No primary had appended an entry there", i, who, p.ops.Name(op), idx)
 	case !slices.Contains(known, op):
 		p.With(fact.IDs.Are(p.ops.Name(known[len(known)-1]))).
-			Addf("divergence", []int{i}, "op %d: %s applied %s at log position %d. The primary has %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
+			Addf("divergence", []int{i}, "op %d: %s applied entry %s at log position %d. The primary has entry %s there", i, who, p.ops.Name(op), idx, p.ops.Name(known[len(known)-1]))
 	}
 	if !appends {
 		p.predecessor(i, n, log, idx, op)
@@ -242,7 +242,7 @@ func (p *check) predecessor(i int, n int32, log *replicaLog, idx uint64, op int3
 	if had.by > 0 && want > 0 && had.op != want-1 && p.positions.Get(uint64(op)) == idx+1 {
 		fork := fact.Entries{Replica: p.ops.Name(had.op), Primary: p.ops.Name(want - 1)}
 		p.With(fact.IDs.Are(fork.Primary)).With(fact.Fork.Is(fork)).
-			Addf("divergence", []int{had.by - 1, i}, "op %d: %s applied %s at log position %d after %s. The primary has it after %s",
+			Addf("divergence", []int{had.by - 1, i}, "op %d: %s applied entry %s at log position %d after entry %s. The primary has it after entry %s",
 				i, p.nodes.Names[n], p.ops.Name(op), idx, fork.Replica, fork.Primary)
 	}
 }
@@ -256,14 +256,14 @@ func (p *check) sequence(i int, n int32, log *replicaLog, idx uint64, op int32) 
 	case idx == log.last+1:
 	case idx > log.last && before < 0:
 		if idx > 1 {
-			p.Addf("replica-gap", []int{i}, "op %d: %s applied %s at log position %d, but no entry before it", i, who, name, idx)
+			p.Addf("replica-gap", []int{i}, "op %d: %s applied entry %s at log position %d, but no entry before it", i, who, name, idx)
 		}
 	case idx > log.last:
-		p.Addf("replica-gap", []int{before, i}, "op %d: %s applied %s at log position %d directly after position %d (op %d)", i, who, name, idx, log.last, before)
+		p.Addf("replica-gap", []int{before, i}, "op %d: %s applied entry %s at log position %d directly after position %d (op %d)", i, who, name, idx, log.last, before)
 	case before < 0:
-		p.Addf("replica-reorder", []int{i}, "op %d: %s applied %s at log position %d. It had already applied position %d", i, who, name, idx, log.last)
+		p.Addf("replica-reorder", []int{i}, "op %d: %s applied entry %s at log position %d. It had already applied position %d", i, who, name, idx, log.last)
 	default:
-		p.Addf("replica-reorder", []int{before, i}, "op %d: %s applied %s at log position %d. It had already applied position %d (op %d)", i, who, name, idx, log.last, before)
+		p.Addf("replica-reorder", []int{before, i}, "op %d: %s applied entry %s at log position %d. It had already applied position %d (op %d)", i, who, name, idx, log.last, before)
 	}
 }
 

@@ -63,7 +63,7 @@ func (p *check) checkShipping(t *progress.Timeline, members []int) {
 			waited := t.Together(from, until, int(primary), n)
 			if waited > p.o.Progress {
 				p.With(fact.Nodes.Are(p.nodes.Names[n])).
-					Addf("stalled", []int{i}, "%s applied no entry during %v of contact with the primary %s, although it lacked %s of op %d",
+					Addf("stalled", []int{i}, "%s applied no entry during %v of contact with the primary %s, although it lacked entry %s of op %d",
 						p.nodes.Names[n], waited.Round(time.Millisecond), p.nodes.Names[primary], p.ops.Name(write), i)
 			}
 			return waited > p.o.Progress

@@ -124,7 +124,7 @@ func (r Result) GroupsText() string {
 		lines[0] += fmt.Sprintf(": %d new, %d known; %d absent", r.New(), len(r.Groups)-r.New(), len(r.Absent))
 	}
 	lines[0] += " (a find is a group of invalid runs with the same symptom)"
-	lines = append(lines, "each is named as in a --known file: ANOMALY [as PATTERN-OF-LOSS] [at SERVICE] [under FAULTS] [with FURTHER-ANOMALIES] [without unexpected][: TEXT]")
+	lines = append(lines, "a find is named after its first anomaly; to tolerate it in later hunts, copy its whole name into a --known file")
 	for i, g := range r.Groups {
 		if i == groupsShown {
 			lines = append(lines, fmt.Sprintf("  and %d more, which --json lists", len(r.Groups)-i))

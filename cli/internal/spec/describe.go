@@ -95,8 +95,8 @@ func adaptNemesis(f *Flag, c Form) {
 	f.Usage = "comma-separated faults: " + strings.Join(append(offered, "none"), ", ") + "; all: those that the guarantees cover"
 	general, ofReal := "all", "all that the system promises to survive"
 	if c.Command == Run {
-		general += "; for your own system " + OwnFaults + "; built-in real systems also get the faults power and stop if they tolerate them"
 		ofReal = "those of kill,partition,pause,power,stop that it tolerates"
+		general += "; for your own system: " + OwnFaults + "; for a built-in real system such as etcd: " + ofReal
 	}
 	f.General = "comma-separated faults, such as partition,kill,pause,clock, or none. The value all selects every fault that the target claims to tolerate (default " + general + ")"
 	if c.real() {

@@ -52,7 +52,7 @@ var table = slices.Concat(
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
 		traits: runOnly,
-		Usage:  "repeat a run of a hunt: derive the settings that you do not pass from --seed, as the hunt did",
+		Usage:  "repeat a run of a hunt: as in the hunt, --seed picks the settings that you omit",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
 		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
@@ -118,7 +118,7 @@ var table = slices.Concat(
 	}, {
 		Name: "pod-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.Image },
 		scope: ofJob, traits: huntOnly,
-		Usage: "base image that can run your client, such as python:3 (default: that of --engine-image)",
+		Usage: "base image that can run your client, such as python:3 (default: the same image as --engine-image)",
 	}, {
 		Name: "engine-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.EngineImage },
 		scope: ofJob, traits: huntOnly, initial: "docker:29-dind",
@@ -224,7 +224,7 @@ var table = slices.Concat(
 	}, {
 		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
 		traits: ownOnly,
-		Usage:  "treat a service or a node as: node (gets requests and faults), read-only (reads and faults), internal (only faults), job (runs once), bystander (no faults) or off; NAME may contain *",
+		Usage:  "the part that a service or container plays in the test: node (gets requests and faults), read-only (reads and faults), internal (only faults), job (runs once), bystander (no faults) or off (not started); NAME may contain *",
 	}, {
 		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
 		traits: ownOnly | starts,

@@ -64,7 +64,7 @@ func TestImpossibleReadOnlyNodes(t *testing.T) {
 		workload string
 		readOnly []string
 	}{
-		"all nodes that serve clients are read-only (n1, n2, n3)":       {"register", []string{"n1", "n2", "n3"}},
+		"all nodes that serve clients are read-only (n1, n2, n3)":      {"register", []string{"n1", "n2", "n3"}},
 		"the workload queue has no reads for read-only nodes (n2, n3)": {"queue", []string{"n2", "n3"}},
 	} {
 		target, p := replicated(c.readOnly...)
