@@ -70,7 +70,7 @@ func (t text) result() {
 	}
 	t.guess()
 	t.reasons()
-	t.anomalies(textLines - 11)
+	t.anomalies(textLines - 15)
 	if !t.validRun() {
 		t.permitted()
 	}
@@ -244,7 +244,7 @@ func firstOfEachKind(all []checker.Anomaly) (first []checker.Anomaly) {
 func (t text) anomalies(lines int) {
 	r := t.in.Result
 	if r.Verdict == checker.Vacuous {
-		t.gaps(lines)
+		t.gaps(textLines - 11)
 		return
 	}
 	if r = withoutStats(r); len(r.Anomalies) == 0 {

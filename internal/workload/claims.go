@@ -54,7 +54,7 @@ func (r Run) Claims() (c Claims) {
 		c.add(e, d)
 	}
 	if len(r.Nodes) > 1 && r.Leader == "" && !r.Leaderless {
-		c.Misses = append(c.Misses, "if the system has a leader, defects of a cut-off leader (add a probe that identifies the leader to the compose file, as x-torture.leader; then aim at that role with --aim leader)")
+		c.Misses = append(c.Misses, "if the system has a leader, defects that show while the leader is partitioned (in the compose file, set x-torture.leader to a probe that finds it; then pass --nemesis partition --aim leader)")
 	}
 	if len(r.Nodes) > 1 && e.traits.oneKey && !slices.Contains(r.Variants, variant.SeveralSets) {
 		c.Misses = append(c.Misses, "if the system is sharded, defects in shards that got no requests (the workload "+r.Workload+" uses a single key)")

@@ -198,9 +198,9 @@ func (r *reader) placeBehind(s, entry *service, all []*service) {
 			return
 		}
 	}
-	what := map[part]string{partWorker: "a worker ", partProxy: "a proxy ", partStore: "a store "}[s.part]
+	what := map[part]string{partWorker: "a worker; ", partProxy: "a proxy; ", partStore: "a store; "}[s.part]
 	if s.product != nil {
-		what = s.product.name + " "
+		what = s.product.name + "; "
 	}
-	s.kind, s.why = treat.Internal, what+"behind "+entry.Name
+	s.kind, s.why = treat.Internal, what+"clients connect to "+entry.Name+" instead"
 }

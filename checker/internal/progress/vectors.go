@@ -46,7 +46,7 @@ func (v *Vectors) HasOnly(i int, replica int32, vector []int64) {
 // Judge reports the anomaly stalled for each replica that lacked an update after the time limit
 // in contact with replicas that had it. The times with each of them add up.
 func (v *Vectors) Judge(f *checker.Findings, h histories.History, replicas []string, limit time.Duration) {
-	t := Of(f, "spread of updates during faults", h, replicas, limit)
+	t := Of(f, "whether updates keep reaching connected replicas during faults", h, replicas, limit)
 	if t == nil {
 		return
 	}

@@ -298,7 +298,7 @@ func (g *gossip) conclude() {
 		g.Skipped("missing versions in reads: none has ctx")
 	}
 	if g.forwarded > 0 {
-		g.Looked("that no forwarded write replaces an acknowledged version that its coordinator had not seen")
+		g.Looked("whether forwarded writes overwrite acknowledged versions unknown to the node that forwarded them")
 	}
 	if g.hasRequests && g.Remembers == 0 {
 		g.Skipped("repeated requests: the option remembers is not set")

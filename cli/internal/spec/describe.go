@@ -30,7 +30,7 @@ func adaptWorld(f *Flag, c Form) {
 	f.Usage = "where nodes run: sim (the simulator), docker (containers), or auto: docker if it is available, else sim"
 	if c.Command == Hunt {
 		f.initial, f.Choices = run.Simulator().Name, Worlds()
-		f.Usage = "where nodes run: sim (the simulator) or docker (containers)"
+		f.Usage = "where nodes run: sim (the simulator) or docker (containers); real systems and your own always use docker"
 	}
 	if c.real() {
 		f.initial = containers.Name
@@ -96,7 +96,7 @@ func adaptNemesis(f *Flag, c Form) {
 	general, ofReal := "all", "all that the system promises to survive"
 	if c.Command == Run {
 		ofReal = "those of kill,partition,pause,power,stop that it tolerates"
-		general += "; for your own system: " + OwnFaults + "; for a built-in real system such as etcd: " + ofReal
+		general += "; for your own system " + OwnFaults + "; for a built-in real system such as etcd, " + ofReal
 	}
 	f.General = "comma-separated faults, such as partition,kill,pause,clock, or none. The value all selects every fault that the target claims to tolerate (default " + general + ")"
 	if c.real() {

@@ -52,7 +52,7 @@ var table = slices.Concat(
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
 		traits: runOnly,
-		Usage:  "repeat a run of a hunt: as in the hunt, --seed picks the settings that you omit",
+		Usage:  "let --seed pick the settings that you omit, as a hunt does; use it to repeat a hunt's run",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
 		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
@@ -138,7 +138,7 @@ var table = slices.Concat(
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),
-		Usage: "instead of random faults, repeat one of these built-in fault scenarios: " + strings.Join(sequence.Names(), ", "),
+		Usage: "instead of random faults, repeat a built-in fault scenario, as described in docs/reference/sequences.md: " + strings.Join(sequence.Names(), ", "),
 	}, {
 		Name: "budget", Value: "NODES", field: func(s *Spec) any { return &s.Base.Budget },
 		traits: injects | drawsFaults, initial: "minority", Choices: []string{"minority", "all", "1", "2"},
