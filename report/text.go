@@ -25,6 +25,9 @@ const (
 	kindsShown = 4   // maximum number of kinds of faults in the first line
 	textWidth  = 110 // approximate width of a list, in bytes
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
+
+	anomalyLines = textLines - 15 // approximate number of lines for the anomalies and their ops
+	gapLines     = textLines - 11 // maximum number of reasons for a vacuous verdict
 )
 
 // Text writes the result of a run for a terminal, with the Explanation. It shows
@@ -70,7 +73,7 @@ func (t text) result() {
 	}
 	t.guess()
 	t.reasons()
-	t.anomalies(textLines - 15)
+	t.anomalies(anomalyLines)
 	if !t.validRun() {
 		t.permitted()
 	}
@@ -244,7 +247,7 @@ func firstOfEachKind(all []checker.Anomaly) (first []checker.Anomaly) {
 func (t text) anomalies(lines int) {
 	r := t.in.Result
 	if r.Verdict == checker.Vacuous {
-		t.gaps(textLines - 11)
+		t.gaps(gapLines)
 		return
 	}
 	if r = withoutStats(r); len(r.Anomalies) == 0 {

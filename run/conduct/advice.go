@@ -93,7 +93,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 	}
 	fewerKinds := fmt.Sprintf("fewer kinds of faults in --nemesis (currently %d)", len(m.Nemesis))
 	if slices.ContainsFunc(r.Anomalies, neverInjected) {
-		fewerKinds += ", since some never got their turn"
+		fewerKinds += ", since they take turns"
 	}
 	if has("few-operations") || has("no-operations") {
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {

@@ -35,7 +35,7 @@ func (g *Gaps) add(seed []sim.Gap) {
 }
 
 func (g *Gaps) String() string {
-	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of the %d distinct places in their event handlers where a crash was possible\n"+
+	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of the %d kinds of places that it reached in their event handlers\n"+
 		"  counting only the places just before or after a disk write, fsync or send: %d of %d",
 		g.Crashed, g.Occurred, g.SharpHit, g.Sharp)
 }

@@ -381,8 +381,8 @@ func (c *check) append(i int, n, in int32, seq uint64, op int32) {
 	c.appends++
 	place := slices.Index(e.members, n)
 	if place < 0 {
-		c.Addf("append-outside-chain", []int{e.record, i}, "%s appended entry %s at log position %d in op %d, but is not in the chain of epoch %d",
-			who, c.ops.Name(op), seq, i, e.epoch)
+		c.Addf("append-outside-chain", []int{e.record, i}, "%s appended %s at log position %d in op %d, but is not in the chain of epoch %d",
+			who, c.entryName(op), seq, i, e.epoch)
 	}
 	c.checkPosition(i, e, n, place, seq, op)
 	c.checkKept(i, n, seq, op)
@@ -420,9 +420,9 @@ func (c *check) checkKept(i int, n int32, seq uint64, op int32) {
 	switch {
 	case since == 0:
 	case m.crashed > since:
-		c.Addf("durability-lost", []int{since - 1, i}, "%s lost entry %d of its log in a crash: it %s in op %d, but appended %s at log position %[2]d in op %[6]d", who, seq, had, since-1, c.ops.Name(op), i)
+		c.Addf("durability-lost", []int{since - 1, i}, "%s lost entry %d of its log in a crash: it %s in op %d, but appended %s at log position %[2]d in op %[6]d", who, seq, had, since-1, c.entryName(op), i)
 	case since == m.copied:
-		c.Addf("overwrite", []int{since - 1, i}, "%s appended entry %s at log position %d in op %d, but it %s in op %d", who, c.ops.Name(op), seq, i, had, since-1)
+		c.Addf("overwrite", []int{since - 1, i}, "%s appended %s at log position %d in op %d, but it %s in op %d", who, c.entryName(op), seq, i, had, since-1)
 	}
 }
 
@@ -441,7 +441,7 @@ func (c *check) reportSkipped(i int, n int32, e chainEpoch, place int, seq uint6
 			return
 		}
 	}
-	c.Addf("gap", []int{i}, "%s appended entry %s at log position %d in op %d, but its log ended at log position %d", who, c.ops.Name(op), seq, i, m.last)
+	c.Addf("gap", []int{i}, "%s appended %s at log position %d in op %d, but its log ended at log position %d", who, c.entryName(op), seq, i, m.last)
 }
 
 // precedesLink reports whether the node predecessor appended the entry e while node n did
@@ -487,7 +487,7 @@ func (c *check) reportAhead(i int, e chainEpoch, predecessor, n int32, seq uint6
 	}
 	if theirs.record > 0 {
 		ops = append(ops, theirs.record-1)
-		lacks = fmt.Sprintf("has entry %s there (op %d)", c.ops.Name(theirs.op), theirs.record-1)
+		lacks = fmt.Sprintf("has %s there (op %d)", c.entryName(theirs.op), theirs.record-1)
 	}
 	ops = append(ops, i)
 	slices.Sort(ops)
@@ -499,7 +499,7 @@ func (c *check) reportAhead(i int, e chainEpoch, predecessor, n int32, seq uint6
 // entryName returns the name of the update op in a sentence about a position of a log.
 func (c *check) entryName(op int32) string {
 	if name := c.ops.Name(op); name != "skipped" {
-		return name
+		return "entry " + name
 	}
 	return "a skipped entry"
 }

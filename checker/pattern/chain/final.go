@@ -50,8 +50,8 @@ func (c *check) reportMissing(from int, a, b int32, behind bool) {
 		}
 		if other := m.entries.Get(seq); other.record > 0 {
 			c.With(fact.AtEnd.Holds()).
-				Addf("no-convergence", []int{e.record - 1, other.record - 1}, "%s has entry %s at log position %d (op %d), but %s has entry %s there at the end (op %d)",
-					c.nodes.Names[a], c.entryName(e.op), seq, e.record-1, c.nodes.Names[b], c.ops.Name(other.op), other.record-1)
+				Addf("no-convergence", []int{e.record - 1, other.record - 1}, "%s has %s at log position %d (op %d), but %s has %s there at the end (op %d)",
+					c.nodes.Names[a], c.entryName(e.op), seq, e.record-1, c.nodes.Names[b], c.entryName(other.op), other.record-1)
 		} else if behind && c.precedesLink(e, a, b) {
 			c.With(fact.Nodes.Are(c.nodes.Names[b])).With(fact.AtEnd.Holds()).
 				Addf("lost-inflight", []int{e.record - 1}, "%s never got entry %d (%s): %s appended it in op %d, before %[1]s became its successor",

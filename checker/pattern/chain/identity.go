@@ -95,8 +95,8 @@ func (c *check) checkPosition(i int, e chainEpoch, n int32, place int, seq uint6
 			return
 		}
 	}
-	c.Addf("id-reused", []int{had.record - 1, i}, "%s appended entry %s at log position %d in op %d, but this position belongs to entry %s since op %d",
-		c.nodes.Names[n], c.ops.Name(op), seq, i, c.ops.Name(had.op), had.record-1)
+	c.Addf("id-reused", []int{had.record - 1, i}, "%s appended %s at log position %d in op %d, but this position belongs to %s since op %d",
+		c.nodes.Names[n], c.entryName(op), seq, i, c.entryName(had.op), had.record-1)
 }
 
 // promote makes node n the tail of the current chain. It commits what only the nodes behind n

@@ -82,7 +82,7 @@ const problemsShown = 10
 func (r Result) String() string {
 	parts := []string{r.Tally.String()}
 	if len(r.Found) > 0 {
-		parts = append(parts, "each invalid seed is listed with its kinds of anomalies; the help topic anomalies explains each kind")
+		parts = append(parts, "invalid seeds are listed with their kinds of anomalies; the help topic anomalies explains each kind")
 	}
 	if r.Warning != "" {
 		parts = append(parts, "warning: "+r.Warning)
@@ -127,7 +127,9 @@ func (r Result) GroupsText() string {
 		lines[0] += fmt.Sprintf(": %d new, %d known; %d absent", r.New(), len(r.Groups)-r.New(), len(r.Absent))
 	}
 	lines[0] += " (a find is a group of invalid runs with the same symptom)"
-	lines = append(lines, "a find is named after its first anomaly; to tolerate it in later hunts, copy the rest of its first line into a --known file")
+	if r.New() > 0 {
+		lines = append(lines, fmt.Sprintf("to tolerate a find in later hunts, copy the text after %q into a --known file", r.Status(Group{})))
+	}
 	for i, g := range r.Groups {
 		if i == groupsShown {
 			lines = append(lines, fmt.Sprintf("  and %d more, which --json lists", len(r.Groups)-i))

@@ -30,7 +30,7 @@ func adaptWorld(f *Flag, c Form) {
 	f.Usage = "where nodes run: sim (the simulator), docker (containers), or auto: docker if it is available, else sim"
 	if c.Command == Hunt {
 		f.initial, f.Choices = run.Simulator().Name, Worlds()
-		f.Usage = "where nodes run: sim (the simulator) or docker (containers); real systems and your own always use docker"
+		f.Usage = "where nodes run: sim (the simulator) or docker (containers); built-in real systems, --compose and --image always use docker"
 	}
 	if c.real() {
 		f.initial = containers.Name
