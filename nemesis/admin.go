@@ -92,6 +92,17 @@ func (c clusterState) keepsQuorum(f Fault) bool {
 	return oneMember && len(stayers) >= 2 && Unable(stayers, all...) <= minority(len(stayers))
 }
 
+// removable returns those of the given nodes that may leave their group once all faults are cured.
+// A corruption outlasts its cure, and can rule out the removal of the intact members for good. A
+// schedule repeats a draw until it succeeds, so a draw of such a member would block all removals.
+func (c clusterState) removable(nodes []string) []string {
+	leave, _ := c.leaveOperation()
+	c.inForce = nil
+	return slices.DeleteFunc(slices.Clone(c.eligible(leave, nodes)), func(n string) bool {
+		return !c.keepsQuorum(Fault{Kind: Membership, Targets: []string{n}})
+	})
+}
+
 // maintenance returns a possible Maintenance fault. It requests an administrative
 // operation of c, drawn at random, for one node of pool. Operations by which a node
 // leaves the group are left out. If no other operation exists, the result is empty.

@@ -101,3 +101,14 @@ func TestCorruptionsStayAMinorityOfAReducedGroup(t *testing.T) {
 		t.Errorf("a second victim is allowed: %v before a removal, %v during it; the first one: %v", before, allows("n2"), allows("n1"))
 	}
 }
+
+// In a group of three, only the member with a corrupt file may leave. Each draw must find that member.
+func TestRemovalFindsTheDamagedMember(t *testing.T) {
+	s := clusterState{Cluster: Cluster{Nodes: names(3), Admin: []Admin{{F: "leave", Leaves: true, Quorum: true}}}, damaged: []string{"n2"}}
+	for seed := range uint64(20) {
+		f, out := choose(rand.New(rand.NewPCG(seed, 0)), Membership, []term{{word: "one"}}, s)
+		if out != chosen || !slices.Equal(f.Targets, s.damaged) {
+			t.Errorf("seed %d: the removal has the victims %v, want n2", seed, f.Targets)
+		}
+	}
+}

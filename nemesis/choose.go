@@ -188,8 +188,7 @@ func (t term) candidate(r *rand.Rand, k Kind, params Params, s clusterState) can
 		return t.cut(r, d, params, s.Nodes)
 	}
 	if k == Membership {
-		leave, _ := s.leaveOperation()
-		d.pool = s.eligible(leave, d.pool)
+		d.pool = s.removable(d.pool)
 	}
 	if k == Disk && s.Replicas != nil { // the other nodes have no data, so the fault could never be verified there
 		d.pool, d.least = without(d.pool, without(s.Nodes, slices.Concat(s.Replicas...))), 1
