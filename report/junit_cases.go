@@ -117,7 +117,7 @@ func storyOf(in Input, path string) string {
 			fmt.Fprintf(&b, "… and %s\n", number(len(mine)-i)+" more")
 			break
 		}
-		t.anomaly(a)
+		t.anomaly(a, i == 0 && len(a.Ops) > 0)
 		for _, op := range a.Ops {
 			if op >= 0 && op < in.History.Len() {
 				last = max(last, in.History.Time(op))

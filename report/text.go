@@ -25,9 +25,6 @@ const (
 	kindsShown = 4   // maximum number of kinds of faults in the first line
 	textWidth  = 110 // approximate width of a list, in bytes
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
-
-	anomalyLines = textLines - 15 // approximate number of lines for the anomalies and their ops
-	gapLines     = textLines - 11 // maximum number of reasons for a vacuous verdict
 )
 
 // Text writes the result of a run for a terminal, with the Explanation. It shows
@@ -73,7 +70,7 @@ func (t text) result() {
 	}
 	t.guess()
 	t.reasons()
-	t.anomalies(anomalyLines)
+	t.anomalies(textLines - 11)
 	if !t.validRun() {
 		t.permitted()
 	}
@@ -247,7 +244,7 @@ func firstOfEachKind(all []checker.Anomaly) (first []checker.Anomaly) {
 func (t text) anomalies(lines int) {
 	r := t.in.Result
 	if r.Verdict == checker.Vacuous {
-		t.gaps(gapLines)
+		t.gaps(lines)
 		return
 	}
 	if r = withoutStats(r); len(r.Anomalies) == 0 {
@@ -291,7 +288,7 @@ func (t text) anomalies(lines int) {
 		if len(a.Steps) > 0 {
 			t.evidence(a, most)
 		} else {
-			t.anomaly(a)
+			t.anomaly(a, i == 0 && shown > 0)
 		}
 		apart = shown > 0
 	}
@@ -427,13 +424,14 @@ func (t text) heading(a checker.Anomaly) {
 	}
 }
 
-// anomaly writes one anomaly of a run with its ops.
-func (t text) anomaly(a checker.Anomaly) {
+// anomaly writes one anomaly of a run with its ops. If header is true, the names of the
+// columns precede the ops.
+func (t text) anomaly(a checker.Anomaly, header bool) {
 	t.heading(a)
 	table := &strings.Builder{}
 	tw := tabwriter.NewWriter(table, 0, 0, 2, ' ', 0)
 	var colours []string
-	if len(a.Ops) > 0 {
+	if header {
 		fmt.Fprintln(tw, "  op\ttime\tprocess\tnode\ttype\tcontent")
 		colours = append(colours, dim)
 	}

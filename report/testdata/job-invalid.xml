@@ -20,8 +20,7 @@ nonlinearizable key k3: op 406 read 7, which op 224 had overwritten before it be
   400  37.841s  4        n5    invoke  read k0
   406  38.242s  4        n5    ok      read k0 114
 lost-write key k3: op 224 was acknowledged, and no later read saw it
-  op   time     process  node  type    content
-  224  16.899s  7        n3    invoke  write k0 880
+  224  16.899s  7  n3  invoke  write k0 880
 earlier faults
   10.300s to 16.000s  partition  n1
   12.300s to 18.000s  kill       n1 n2
