@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/system"
 )
 
 // A lead is the aim of a seed: a sequence of faults, a common defect with the faults that give it a chance to show, or a survey.
@@ -180,8 +179,8 @@ func (p *Plan) systemFor(l lead, seed uint64) *Plan {
 // follow returns the run of a seed that follows l.
 func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	m, r := p.given, source(seed, "lead", 0)
-	if p.real && !l.tears { // under other models, an unsynced write may survive
-		m.Writeback = cmp.Or(m.Writeback, string(system.WritebackNone))
+	if p.real && !l.tears {
+		m.Writeback = cmp.Or(m.Writeback, string(p.lossiestWriteback()))
 	}
 	sequenceChoosesRate := l.lags && p.target.Connect != nil && r.IntN(2) == 0 // a high one, which client programs cannot afford
 	if p.real && !sequenceChoosesRate {

@@ -7,6 +7,8 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/real/sequence"
 	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/system"
 )
 
 func TestEverySequenceIsALead(t *testing.T) {
@@ -40,6 +42,31 @@ func TestSeedsFollowTheirLeads(t *testing.T) {
 	}
 	if keeping < losing*3/4 || keeping == losing {
 		t.Errorf("%d of %d runs that aim at lost writes have many keys: want most of them", keeping, losing)
+	}
+}
+
+func TestRunsThatAimAtMissingSyncsAreStrictIfTheSystemListsIt(t *testing.T) {
+	for _, c := range []struct {
+		listed      []system.Writeback
+		given, want string
+	}{
+		{nil, "", "none"},
+		{[]system.Writeback{system.WritebackPages}, "", "none"},
+		{system.Writebacks, "", "strict"},
+		{system.Writebacks, "none", "none"},
+	} {
+		node := system.Node{Name: "n1", Role: "store", Image: system.Image{Ref: "store"}, Port: 1, Data: []string{"/data"}, Writebacks: c.listed}
+		s := system.System{Name: "store", Client: &system.Program{Command: "client", Dir: t.TempDir()}, Nodes: []system.Node{node}}
+		p, _ := planOfSystem(t, store.Manifest{Nemesis: []string{"power"}, Budget: atAll, Writeback: c.given}, s, Variables{})
+		var models []string
+		for seed := range uint64(100) {
+			if i := p.leadOf(seed); i >= 0 && p.leads[i].defect == workload.NoSync {
+				models = append(models, p.Manifest(seed).Writeback)
+			}
+		}
+		if models = slices.Compact(models); !slices.Equal(models, []string{c.want}) {
+			t.Errorf("with writebacks %v and --writeback %q, the runs have the models %v; want only %s", c.listed, c.given, models, c.want)
+		}
 	}
 }
 
