@@ -9,6 +9,7 @@ services:
       boot: 10s
       alive: {send: '{"f":"ping"}', want: pong}
       survives: [clock, disk, corrupt]
+      upgrade: {environment: {VERSION: "2"}}
       members:
         list: [/vault, members]
         remove: [/vault, leave, $$TORTURE_TARGET]
