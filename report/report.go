@@ -207,9 +207,6 @@ func away(m store.Manifest, h histories.History) string {
 	}
 	all := aways(h)
 	for _, a := range all[:min(len(all), most)] {
-		if end := h.Time(h.Len() - 1).Duration(); end > 0 { // an imported history may have no times
-			a.For = min(a.For, end) // the last period counts in full, even if the run ended within it
-		}
 		parts = append(parts, "for "+brief(a.For)+" at "+a.Node)
 	}
 	if more := len(all) - most; more > 0 {

@@ -84,6 +84,9 @@ func aways(h histories.History, isAnswer func(histories.Span) bool) []Away {
 	}
 	var all []Away
 	for node, d := range total {
+		if end := h.Time(h.Len() - 1).Duration(); end > 0 { // an imported history may have no times
+			d = min(d, end) // the total includes all of the last period, even if the history ends within it
+		}
 		all = append(all, Away{node, d})
 	}
 	slices.SortFunc(all, func(a, b Away) int { return cmp.Or(cmp.Compare(b.For, a.For), strings.Compare(a.Node, b.Node)) })

@@ -46,14 +46,20 @@ func TestAways(t *testing.T) {
 	}
 	ok, lost := histories.Op{Type: histories.OK}, histories.Op{Type: histories.Info}
 	refused, down := histories.Op{Type: histories.Fail, Error: "not the primary"}, histories.Op{Type: histories.Fail, Error: histories.NotReceived}
+	expect := func(want ...Away) {
+		t.Helper()
+		if got := Aways(b.History()); !slices.Equal(got, want) {
+			t.Errorf("%v, want %v", got, want)
+		}
+	}
 	add(0, "n1", ok, lost)
 	add(0, "n2", down, lost, ok)
+	expect(Away{"n2", 2 * time.Second}) // a history without times has one period
 	add(3*time.Second, "n1", refused, lost, refused)
 	add(3*time.Second, "n2", down)
+	expect(Away{"n2", 3 * time.Second}) // no outage is longer than the history
 	add(5*time.Second, "n3", lost)
-	if got, want := Aways(b.History()), []Away{{"n2", 4 * time.Second}, {"n3", 2 * time.Second}}; !slices.Equal(got, want) {
-		t.Errorf("%v, want %v", got, want)
-	}
+	expect(Away{"n2", 4 * time.Second}, Away{"n3", 2 * time.Second})
 }
 
 // The result of a Sum does not depend on when it is read.
