@@ -21,7 +21,7 @@ var (
 	nameFirst = regexp.MustCompile(`^(\S+)( of \S+)?: `)
 	quotation = regexp.MustCompile(`"[^"]*"`)
 	// entryID matches the id of a log entry with its noun. An explanation describes the entry in its own words.
-	entryID = regexp.MustCompile(`\bentry (n\d+\.(?:term)?\d)`)
+	entryID = regexp.MustCompile(`\bentry (` + nodeIDPattern + `)`)
 	// token matches a reference to an op with the words around it, or a word.
 	token = regexp.MustCompile(`(\b(?:[Ii]n|since|until|from|written by|by|[Tt]he (?:strong|final) \w+) |\()?\bop (\d+)\b( read\b| sent\b| polled\b| told\b|(?: had)? delivered\b| acknowledged it\b| of the same client\b|\))?|` + word.String())
 )

@@ -14,8 +14,10 @@ import (
 // word matches a name, such as n1, k2, or the id n1.2.7.
 var word = regexp.MustCompile(`\w+(?:[./-]\w+)*`)
 
-// nodeID matches an id that begins with the name of the node that gave it, such as n1.2.7.
-var nodeID = regexp.MustCompile(`^n\d+(\.(term)?\d+)+$`)
+// nodeIDPattern matches an id that begins with the name of the node that gave it, such as n1.2.7.
+const nodeIDPattern = `n\d+(?:\.(?:term)?\d+)+`
+
+var nodeID = regexp.MustCompile(`^` + nodeIDPattern + `$`)
 
 // longTime matches a duration with more than three decimals.
 var longTime = regexp.MustCompile(`^\d+\.\d{4,}m?s$`)
