@@ -22,7 +22,7 @@ import (
 func newTargetsCommand(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "targets",
-		Short: "List the built-in systems, or describe one of them",
+		Short: "List the built-in systems; to describe one, use targets show NAME",
 		Long: `Targets lists the algorithms and real systems that torture can run. The list of --json has no real
 systems. For recorded runs, use torture list.`,
 		Example: examples(a.sample(), "targets", "targets show TARGET  # its guarantees, workloads, faults, flags and planted bugs"),

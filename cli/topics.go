@@ -80,7 +80,7 @@ that name only nodes after their own name: delay=n1|n2.
 A kind and = limit an aim to that kind, and semicolons separate several aims:
   --nemesis kill,partition --aim "kill=primaries; partition=halves"
 
---trigger [KINDS=]EVENT makes faults fall at an event instead of at a time. It can be repeated.
+--trigger [KINDS=]EVENT injects faults when EVENT occurs, not at random times. It can be repeated.
 
 `+help.Table(
 		help.Row{"disk", "just before or after a write, sync, rename or unlink; for kill and power of a real system"},

@@ -35,7 +35,8 @@ func (g *Gaps) add(seed []sim.Gap) {
 }
 
 func (g *Gaps) String() string {
-	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of the %d kinds of places that it reached in their event handlers\n"+
-		"  counting only the places just before or after a disk write, fsync or send: %d of %d",
+	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of the %d kinds of crash points that it reached\n"+
+		"  (a crash point lies between two actions of a node, such as a disk write and the reply that follows)\n"+
+		"  counting only the crash points just before or after a disk write, fsync or send: %d of %d",
 		g.Crashed, g.Occurred, g.SharpHit, g.Sharp)
 }

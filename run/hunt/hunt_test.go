@@ -248,7 +248,7 @@ func TestPermitted(t *testing.T) {
 		return Seed{Verdict: checker.Valid, Permits: []string{"stale-read", "split-brain"}[:seed-h.First]}, nil
 	})
 	tally, err := h.Run(t.Context())
-	if want := "permitted anomaly (not counted as a violation): split-brain in 1 seed\n  permitted anomaly (not counted as a violation): stale-read in 2 seeds"; err != nil || !strings.Contains(tally.String(), want) {
+	if want := "permitted anomaly (it does not make a run invalid): split-brain in 1 seed\n  permitted anomaly (it does not make a run invalid): stale-read in 2 seeds"; err != nil || !strings.Contains(tally.String(), want) {
 		t.Errorf("%v, %v, want %s", tally, err, want)
 	}
 }

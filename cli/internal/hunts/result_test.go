@@ -24,6 +24,16 @@ func TestTerminalKeepsEntriesWhole(t *testing.T) {
 	}
 }
 
+func TestOnlyNewFindsGetTheHintAtKnown(t *testing.T) {
+	for _, known := range []bool{false, true} {
+		r := Result{Tally: new(hunt.Tally), Groups: []Group{{Entry: "lost", Known: known}}}
+		r.Settings = Settings{KeepGoing: true, Known: Known{}}
+		if text := r.GroupsText(); strings.Contains(text, "into a --known file") == known {
+			t.Errorf("the find is known: %t, but the text is:\n%s", known, text)
+		}
+	}
+}
+
 func TestDefectKeepsItsStoredNameOnlyInJSON(t *testing.T) {
 	r := Result{Tally: new(hunt.Tally), Coverage: Coverage{Had: []string{workload.NoSync.Name()}, Lacked: []string{workload.LateSync.Name()}}}
 	want := "defects tested for:\n  writes acknowledged before fsync\n" +

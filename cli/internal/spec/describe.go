@@ -95,7 +95,7 @@ func adaptNemesis(f *Flag, c Form) {
 	f.Usage = "comma-separated faults: " + strings.Join(append(offered, "none"), ", ") + "; all: those that the guarantees cover"
 	general, ofReal := "all", "all that the system promises to survive"
 	if c.Command == Run {
-		ofReal = "those of kill,partition,pause,power,stop that it tolerates"
+		ofReal = "kill,partition,pause,power,stop, except any that it does not tolerate"
 		general += "; for your own system " + OwnFaults + "; for a built-in real system such as etcd, " + ofReal
 	}
 	f.General = "comma-separated faults, such as partition,kill,pause,clock, or none. The value all selects every fault that the target claims to tolerate (default " + general + ")"
@@ -116,7 +116,7 @@ func adaptAim(f *Flag, c Form) {
 	const usage = "nodes that faults hit: primaries (leaders), !primaries (the others), one, minority, majority or all. " +
 		"You can also name a role%s, nodes (n1,n3), the links between two groups ('n1|n2,n3'), or a partition's shape such as halves (default: random)"
 	roles := c.Target.RoleNames()
-	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, ", a service")
+	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, " of the target (such as replica), a service of your compose file")
 	f.Choices = append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, roles...)
 }
 

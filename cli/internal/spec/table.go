@@ -134,11 +134,11 @@ var table = slices.Concat(
 	}, {
 		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
 		traits: injects | drawsFaults, adapt: adaptTrigger,
-		Usage: "inject faults at an event: disk (a write, sync, rename or unlink), leader (an election), log:REGEXP (a matching log line) or send[:SERVICE] (a node sends data); kill=disk applies only to the fault kill; can be repeated",
+		Usage: "inject faults when EVENT occurs, instead of at random times. EVENT is disk (a write, sync, rename or unlink), leader (an election), log:REGEXP (a matching log line) or send[:SERVICE] (a node sends data). To trigger only some kinds of faults, name them first, as in kill=disk. The flag can be repeated",
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),
-		Usage: "instead of random faults, repeat a built-in fault scenario, as described in docs/reference/sequences.md: " + strings.Join(sequence.Names(), ", "),
+		Usage: "instead of random faults, repeat a scripted scenario, such as crashing a node again during its recovery. The scenarios are described in docs/reference/sequences.md: " + strings.Join(sequence.Names(), ", "),
 	}, {
 		Name: "budget", Value: "NODES", field: func(s *Spec) any { return &s.Base.Budget },
 		traits: injects | drawsFaults, initial: "minority", Choices: []string{"minority", "all", "1", "2"},
