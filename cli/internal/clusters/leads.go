@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/system"
 )
 
 // A lead is the aim of a seed: a sequence of faults, a common defect with the faults that give it a chance to show, or a survey.
@@ -34,6 +35,7 @@ type lead struct {
 	loses       bool // the defect loses a few writes, so most runs overwrite nothing
 	rots        bool // the defect damages old data, so each run has the variant write-once if its workload offers it
 	tears       bool // a power loss should keep parts of writes, or undo changes of names
+	strict      bool // the defect shows only under the strict model. A hunt has such a lead only if the system lists that model
 	lags        bool // a node must miss many writes
 	long        bool // the faults have many shapes or take seconds, so a run lasts twice as long
 	peeks       bool // reads must see a write during its sync, so syncs are slow, and many clients read few keys
@@ -75,6 +77,9 @@ var allLeads = []lead{
 	{defect: workload.PausedAnswers, needs: nemesis.Pause, aim: atLeader},
 	{defect: workload.BadShutdown, needs: nemesis.Stop, loses: true},
 	{defect: workload.TornFiles, needs: nemesis.Power, helps: nemesis.Kill, points: true, brief: true, local: true, loses: true, tears: true, weight: 4},
+	// The strict model reveals a missing sync of a directory. It cannot replace the model none in the other leads,
+	// since it brings back removed files, which can hide the loss of their successors.
+	{defect: workload.NoSync, narrow: workload.LateSync, needs: nemesis.Power, aim: atAll, busy: true, local: true, loses: true, strict: true, weight: 2},
 	{defect: workload.IgnoredDiskError, needs: nemesis.Disk, helps: nemesis.Power, brief: true, local: true, loses: true, long: true, weight: 2},
 	{defect: workload.WallClockLeases, needs: nemesis.Clock, helps: nemesis.Partition, aim: atLeader},
 	{defect: workload.UnnoticedDamage, needs: nemesis.Corrupt, brief: true, loses: true, rots: true, long: true},
@@ -117,7 +122,8 @@ func (p *Plan) adapt(l lead) (lead, bool) {
 	has := func(k nemesis.Kind) bool { return slices.Contains(p.given.Nemesis, string(k)) }
 	lacksKind := slices.ContainsFunc(l.only, func(k nemesis.Kind) bool { return !has(k) })
 	lacksVariant := l.variants != nil && len(p.workloadsWith(l.variants, p.given)) == 0
-	if lacksKind || lacksVariant || l.sequence != "" && has(nemesis.Upgrade) {
+	lacksModel := l.strict && (p.given.Writeback != "" || !slices.Contains(p.target.Writebacks, system.WritebackStrict))
+	if lacksKind || lacksVariant || lacksModel || l.sequence != "" && has(nemesis.Upgrade) {
 		return l, false
 	}
 	if l.sequence != "" || p.given.Sequence != "" {
@@ -179,8 +185,10 @@ func (p *Plan) systemFor(l lead, seed uint64) *Plan {
 // follow returns the run of a seed that follows l.
 func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 	m, r := p.given, source(seed, "lead", 0)
-	if p.real && !l.tears {
-		m.Writeback = cmp.Or(m.Writeback, string(p.lossiestWriteback()))
+	if l.strict {
+		m.Writeback = string(system.WritebackStrict)
+	} else if p.real && !l.tears { // under other models, an unsynced write may survive
+		m.Writeback = cmp.Or(m.Writeback, string(system.WritebackNone))
 	}
 	sequenceChoosesRate := l.lags && p.target.Connect != nil && r.IntN(2) == 0 // a high one, which client programs cannot afford
 	if p.real && !sequenceChoosesRate {

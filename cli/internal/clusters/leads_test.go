@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
@@ -45,14 +46,14 @@ func TestSeedsFollowTheirLeads(t *testing.T) {
 	}
 }
 
-func TestRunsThatAimAtMissingSyncsAreStrictIfTheSystemListsIt(t *testing.T) {
+func TestRunsThatAimAtMissingSyncsAddStrictIfTheSystemListsIt(t *testing.T) {
 	for _, c := range []struct {
 		listed      []system.Writeback
 		given, want string
 	}{
 		{nil, "", "none"},
 		{[]system.Writeback{system.WritebackPages}, "", "none"},
-		{system.Writebacks, "", "strict"},
+		{system.Writebacks, "", "none strict"},
 		{system.Writebacks, "none", "none"},
 	} {
 		node := system.Node{Name: "n1", Role: "store", Image: system.Image{Ref: "store"}, Port: 1, Data: []string{"/data"}, Writebacks: c.listed}
@@ -64,8 +65,8 @@ func TestRunsThatAimAtMissingSyncsAreStrictIfTheSystemListsIt(t *testing.T) {
 				models = append(models, p.Manifest(seed).Writeback)
 			}
 		}
-		if models = slices.Compact(models); !slices.Equal(models, []string{c.want}) {
-			t.Errorf("with writebacks %v and --writeback %q, the runs have the models %v; want only %s", c.listed, c.given, models, c.want)
+		if models = slices.Compact(slices.Sorted(slices.Values(models))); !slices.Equal(models, strings.Fields(c.want)) {
+			t.Errorf("with writebacks %v and --writeback %q, the runs have the models %v; want %s", c.listed, c.given, models, c.want)
 		}
 	}
 }

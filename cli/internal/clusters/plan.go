@@ -291,12 +291,3 @@ func (p *Plan) writebacks() []system.Writeback {
 	}
 	return system.Writebacks
 }
-
-// lossiestWriteback returns a model of a power loss in which no unsynced write survives. That is the strict
-// model if the system lists it, since the same run then also detects a missing sync of a directory.
-func (p *Plan) lossiestWriteback() system.Writeback {
-	if slices.Contains(p.target.Writebacks, system.WritebackStrict) {
-		return system.WritebackStrict
-	}
-	return system.WritebackNone
-}
