@@ -33,7 +33,7 @@ not pass, such as workload, load and faults. Hunt stops at the first invalid run
 it, and prints the command that repeats it.
 
 To test your own system, pass --client with --compose or --image, or with --at for a soak test of a
-running one. To test a built-in system, name it as TARGET; torture hunt TARGET --help adds its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
+running one. To test a built-in system, name it as TARGET; torture hunt TARGET --help lists its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",

@@ -27,7 +27,7 @@ took effect. Then it heals all faults, waits for the cluster to recover, reads t
 checks the recorded history.
 
 To test your own system, pass --client with --compose or --image, or with --at if it is already
-running. To test a built-in system, name it as TARGET; torture run TARGET --help adds its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
+running. To test a built-in system, name it as TARGET; torture run TARGET --help lists its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
 		Example: examples(a.sample(), slices.Concat(
 			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
 			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),

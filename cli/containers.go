@@ -18,8 +18,8 @@ const containerFlagNames = "publish=ADDRESS binary=FILE"
 
 // addContainerFlags adds the flags of runs in containers to cmd.
 func (a *app) addContainerFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.containers.Publish, "publish", "", "IP address of the Docker host to which the nodes' ports are bound, or 0.0.0.0 for all (default: the address at which torture reaches that host)")
-	cmd.Flags().StringVar(&a.containers.Binary, "binary", "", "Linux build of torture, which runs built-in targets and injects faults inside containers (default: this program, or a build of its source)")
+	cmd.Flags().StringVar(&a.containers.Publish, "publish", "", "publish the nodes' ports on this IP address of the Docker host, or on all with 0.0.0.0 (default: only the address that torture uses to connect to that host)")
+	cmd.Flags().StringVar(&a.containers.Binary, "binary", "", "Linux build of torture, which runs built-in targets and injects faults inside containers (default: this executable; if it cannot run there, torture uses a bundled Linux build or compiles one)")
 }
 
 // choosePlace returns the world that --world names. For auto it returns containers if an

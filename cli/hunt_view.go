@@ -78,7 +78,7 @@ func (v simulatorView) shrink(ctx context.Context, tally *hunt.Tally) bool {
 		return false
 	}
 	if !a.json {
-		fmt.Fprintf(a.stdout, "the first invalid run is saved before it is shrunk\nwhole run: %s\n", report.Plain(k.Run.Run, 4000))
+		fmt.Fprintf(a.stdout, "saved the first invalid run in full, before any shrinking\nwhole run: %s\n", report.Plain(k.Run.Run, 4000))
 	}
 	if ctx.Err() != nil {
 		fmt.Fprintf(fitted(a.stderr), "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))

@@ -147,7 +147,7 @@ or a node; a value without NAME= is for all nodes.
 		help.Row{"--treat NAME=KIND,…", "what a service is; see below"},
 		help.Row{"--port [NAME=]PORT,…", "port for clients; the default comes from the file or the image"},
 		help.Row{"--alive [NAME=]PATH", "liveness probe: an HTTP path that a running node answers, even without a quorum"},
-		help.Row{"--data [NAME=]DIR", "directory of a node's state, besides its volumes; can be repeated"},
+		help.Row{"--data [NAME=]DIR", "directory in which a node stores its data, if that is not a volume already; can be repeated"},
 		help.Row{"--fatal-log REGEXP", "a matching line of a node's log is an anomaly; can be repeated"},
 		help.Row{"--nodes N", "with --image: number of nodes; the default is 3"},
 		help.Row{"--env NAME=VALUE", "with --image: environment variable; can be repeated"},

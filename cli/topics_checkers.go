@@ -27,7 +27,7 @@ func checkersTopic(known checker.Registry) *cobra.Command {
 		property, _, _ := strings.Cut(d.Doc, ": ") // the checker's own topic has the operations too
 		rows, each = append(rows, help.Row{name, property}), append(each, checkerTopic(d))
 	}
-	cmd := topic("checkers", "List of all checkers; add a checker's name for its options and anomalies", `torture check FILE --checker NAME judges a history with one of these checkers.
+	cmd := topic("checkers", "List of all checkers; help checkers NAME shows one's options and anomalies", `torture check FILE --checker NAME judges a history with one of these checkers.
 torture help checkers NAME shows its operations, options and anomalies.
 
 The result of a run may name further checkers, which --checker cannot select. read-back makes the run
@@ -92,7 +92,7 @@ func modelsTopic() *cobra.Command {
 	for _, m := range linear.Models() {
 		objects = append(objects, help.Row{m.Name, m.Doc}, help.Row{"", "e.g. " + strings.TrimSpace("--model "+m.Name+" "+m.Example)})
 	}
-	return topic("models", "Values of check --model: isolation levels, causal consistency, and objects such as a queue", `torture check FILE --model NAME judges a history by a model. It is short for --option model=NAME.
+	return topic("models", "Consistency models, isolation levels and data types that --model accepts", `torture check FILE --model NAME judges a history by a model. It is short for --option model=NAME.
 torture run takes the same consistency models for registers, and for transactions of a real system.
 
 Consistency models of transactions, for the checkers list-append and rw-register. Stronger ones come
@@ -117,7 +117,7 @@ func (con console) anomaliesTopic(known checker.Registry) *cobra.Command {
 	for _, kind := range kinds.WithCommonNames() {
 		common = append(common, help.Row{kind, kinds.CommonName("", kind)})
 	}
-	cmd := topic("anomalies [NAME]", "The meaning of an anomaly; add its name, such as stale-read", `An anomaly is a violation of a checker's rule. With the name of an anomaly, this topic prints that
+	cmd := topic("anomalies [NAME]", "The meaning of each anomaly, as in help anomalies stale-read", `An anomaly is a violation of a checker's rule. With the name of an anomaly, this topic prints that
 rule, and the checkers that report it:
 
   torture help anomalies stale-read

@@ -83,7 +83,11 @@ func (t text) footer() {
 		t.permitted()
 	}
 	t.list("notes", t.notes(c))
-	t.rows("try", t.in.Advice)
+	label := "try"
+	for _, advice := range t.in.Advice {
+		t.rows(label, []string{advice})
+		label = ""
+	}
 	t.saved()
 	if t.in.Dir != "" {
 		if !t.in.ofFile() {

@@ -36,7 +36,7 @@ func TestOutagesOfARealSystem(t *testing.T) {
 				t.Fatal("the history is malformed")
 			}
 		}
-		if got := away(store.Manifest{System: true}, b.History()); strings.HasPrefix(got, "most requests failed or timed out for 1s at n1") != c.away {
+		if got := away(store.Manifest{System: true}, b.History()); strings.HasPrefix(got, "total time in which most requests failed or timed out: 1s at n1") != c.away {
 			t.Errorf("%+v: got %q", c, got)
 		}
 		if got := away(store.Manifest{}, b.History()); got != "" {

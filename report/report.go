@@ -207,7 +207,7 @@ func away(m store.Manifest, h histories.History) string {
 	}
 	all := aways(h)
 	for _, a := range all[:min(len(all), most)] {
-		parts = append(parts, "for "+brief(a.For)+" at "+a.Node)
+		parts = append(parts, brief(a.For)+" at "+a.Node)
 	}
 	if more := len(all) - most; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
@@ -215,7 +215,7 @@ func away(m store.Manifest, h histories.History) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "most requests failed or timed out " + strings.Join(parts, ", ")
+	return "total time in which most requests failed or timed out: " + strings.Join(parts, ", ")
 }
 
 // clip returns s if it has at most n bytes. Else it returns the beginning of s, and its

@@ -362,7 +362,7 @@ func (a *availability) judge() {
 		}
 		a.Stats["requests"] = requests
 	} else if len(a.o.Services) > 0 {
-		a.Skipped("availability during faults: no request was sent to a node at a time when the guarantees certainly required it to answer")
+		a.Skipped("availability during faults: no request went to a node while that node clearly had to be available")
 	}
 }
 

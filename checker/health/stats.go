@@ -154,7 +154,7 @@ func (s *stats) operations(h histories.History) {
 		}
 	}
 	if s.total.OK < s.o.MinOps {
-		s.Emptyf("few-operations", "%d operations succeeded: want %d or more", s.total.OK, s.o.MinOps)
+		s.Emptyf("few-operations", "%d operations succeeded, but a verdict needs %d or more", s.total.OK, s.o.MinOps)
 	}
 	operations := map[string]any{}
 	for f, c := range s.byF {
@@ -257,10 +257,10 @@ func (s *stats) faults(h histories.History) {
 		case verified == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "none of %d %s faults was observed in force%s", injected, kind, quoteRefusal(h, kind))
 		case during < s.o.MinOps && outages.requests > 0:
-			s.Emptyf("few-operations:"+kind, "%s: want %d or more successes", outages.describe(kind), s.o.MinOps)
+			s.Emptyf("few-operations:"+kind, "%s, but a verdict needs %d or more successes", outages.describe(kind), s.o.MinOps)
 		case during < s.o.MinOps:
 			s.With(fact.Succeeded.Is(during)).
-				Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults: want %d or more", during, kind, s.o.MinOps)
+				Emptyf("few-operations:"+kind, "%d operations succeeded during %s faults, but a verdict needs %d or more", during, kind, s.o.MinOps)
 		}
 	}
 	if len(table) > 0 {

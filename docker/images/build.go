@@ -82,7 +82,7 @@ func (b *build) run(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if command := compilePython(root); command != nil {
-		defer b.step("compiling Python's library")()
+		defer b.step("precompiling Python's standard library")()
 		return b.importAfter(ctx, archive, command)
 	}
 	defer b.step("importing the image")()

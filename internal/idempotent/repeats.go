@@ -25,7 +25,7 @@ const LongAfter = 5 * time.Second
 
 // String returns a phrase that follows the word "repeats".
 func (k RepeatKind) String() string {
-	return [...]string{"after a success", "during another attempt", "after an unknown outcome", "at another node", "much later"}[k]
+	return [...]string{"after a success", "during another attempt", "after an unknown outcome", "to another node", "long after the first attempt"}[k]
 }
 
 // A Repeat is an attempt that the service has answered, with an earlier one that may have taken effect.

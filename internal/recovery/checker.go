@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/timeline"
 )
@@ -142,7 +143,7 @@ func (p *Probe) servedClasses() string {
 	if slices.Sort(names); len(names) == 0 {
 		return " (only refusals that were usual before the faults)"
 	}
-	return " (operations that succeeded: " + strings.Join(names, ", ") + ")"
+	return " (" + plural.List(names, "and") + " requests succeeded)"
 }
 
 // describe returns a sentence about a loss, and the calls that show it.

@@ -134,10 +134,10 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 				more.say(fewerKinds)
 			}
 		case a.Kind == "fault-not-verified:power" && noneSucceeded(a):
-			more.say("report.html, which shows why no write succeeded before the power loss")
+			more.say("a look at report.html, which shows why no write succeeded before the power loss")
 			more.add(longer)
 		case pointless && points > 0:
-			more.say("report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (currently %g/s)", m.Rate))
+			more.say("a look at report.html, which names the crash point that each fault has waited for", fmt.Sprintf("a higher --rate (currently %g/s)", m.Rate))
 		case pointless, fact.NoWrites.In(a.Facts):
 			more.say("a volume at the directory in which the system keeps its data: x-torture.data in a compose file, or --data with --image")
 		case fact.NoTraffic.In(a.Facts) && faultkind.Of(kind).Connections:
@@ -155,14 +155,14 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 		case family == "fault-not-verified":
 			unseen = append(unseen, kind)
 		case family == "never-ok":
-			more.say(fmt.Sprintf("report.html, which shows why no %s operation succeeded", kind))
+			more.say(fmt.Sprintf("a look at report.html, which shows why no %s operation succeeded", kind))
 			more.add(longer)
 		case family == "final-never-ok":
 			more.say(fmt.Sprintf("a longer --recovery (currently %v)", m.Recovery), fmt.Sprintf("a longer --timeout (currently %v)", m.Timeout))
 		}
 	}
 	if len(unseen) > 0 {
-		more.say(doctor + "report.html, which shows what the victims saw in place of " + strings.Join(unseen, ", "))
+		more.say(doctor + "a look at report.html, which shows what the victims saw in place of " + strings.Join(unseen, ", "))
 	}
 	return more
 }

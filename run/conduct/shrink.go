@@ -64,7 +64,7 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 	if s.Tries != 1 {
 		tries = fmt.Sprintf("%d tries", s.Tries)
 	}
-	c.say(fmt.Sprintf("shrunk to %s and %s, a run of %v, after %s", plural.Count(s.Ops, "operation"), plural.Count(s.Faults, "fault"), s.Manifest.End.Truncate(time.Millisecond), tries))
+	c.say(fmt.Sprintf("shrunk to %s and %s, a run of %v; the search took %s", plural.Count(s.Ops, "operation"), plural.Count(s.Faults, "fault"), s.Manifest.End.Truncate(time.Millisecond), tries))
 	m := run.Recorded(s.Manifest, s.History, tr.Target.Primary)
 	m.ID = filepath.Base(dir) + "-shrunk"
 	small, err := c.Trial(tr.Target, m, s.Script)

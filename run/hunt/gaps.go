@@ -35,8 +35,8 @@ func (g *Gaps) add(seed []sim.Gap) {
 }
 
 func (g *Gaps) String() string {
-	return fmt.Sprintf("crash coverage: the hunt crashed nodes at %d of the %d kinds of crash points that it reached\n"+
-		"  (a crash point lies between two actions of a node, such as a disk write and the reply that follows)\n"+
-		"  counting only the crash points just before or after a disk write, fsync or send: %d of %d",
-		g.Crashed, g.Occurred, g.SharpHit, g.Sharp)
+	return fmt.Sprintf("crash coverage: nodes passed through %d distinct crash points, and the hunt crashed them at %d of these\n"+
+		"  (a crash point is a place in a node's code, such as between a disk write and the reply; more seeds try more of them)\n"+
+		"  of the %d crash points next to a disk write, fsync or send, the hunt tried %d",
+		g.Occurred, g.Crashed, g.Sharp, g.SharpHit)
 }

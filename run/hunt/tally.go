@@ -227,7 +227,7 @@ func (t *Tally) String() string {
 	if t.Known > 0 {
 		fmt.Fprintf(&b, "%d known, ", t.Known)
 	}
-	fmt.Fprintf(&b, "%d vacuous, %d unknown, %d failed", t.Vacuous, t.Unknown, t.Failed)
+	fmt.Fprintf(&b, "%d vacuous, %d unknown, %d failed to run", t.Vacuous, t.Unknown, t.Failed)
 	if t.Unproven > 0 {
 		fmt.Fprintf(&b, "; %d valid but unproven", t.Unproven)
 	}
@@ -239,7 +239,7 @@ func (t *Tally) String() string {
 	case t.Virtual == 0: // nothing was simulated
 		fmt.Fprintf(&b, "; %.0f runs an hour", float64(t.Seeds)/t.Elapsed.Hours())
 		if t.Faults > 0 {
-			fmt.Fprintf(&b, "; %s, %.1f a minute", plural.Count(t.Faults, "verified fault"), float64(t.Faults)/t.Elapsed.Minutes())
+			fmt.Fprintf(&b, "; %s (%.1f per minute)", plural.Count(t.Faults, "verified fault"), float64(t.Faults)/t.Elapsed.Minutes())
 		}
 	default:
 		fmt.Fprintf(&b, "; %.1f seeds/s, %.0f simulated seconds per second, %.0f simulator steps/s", float64(t.Seeds)/s, t.Virtual.Seconds()/s, float64(t.Steps)/s)
@@ -263,6 +263,9 @@ func (t *Tally) String() string {
 		}
 	}
 	const most = 20
+	if len(t.Found) > 0 {
+		b.WriteString("\neach invalid seed is listed with the kinds of anomalies in its run; the help topic anomalies explains each kind")
+	}
 	for _, f := range t.Found[:min(len(t.Found), most)] {
 		fmt.Fprintf(&b, "\n  invalid: seed %d: %s", f.Seed, strings.Join(f.Kinds, ", "))
 		again(f.Repeat)

@@ -88,7 +88,7 @@ func TestFaultsOfShardsAddUp(t *testing.T) {
 	a.add(Seed{Faults: 3}, false)
 	b.add(Seed{Faults: 5}, false)
 	sum.Add(throughJSON(t, a), throughJSON(t, b))
-	if sum.FaultsPerMinute != 7.5 || !strings.Contains(sum.String(), "15 verified faults, 7.5 a minute") {
+	if sum.FaultsPerMinute != 7.5 || !strings.Contains(sum.String(), "15 verified faults (7.5 per minute)") {
 		t.Errorf("%v a minute: %v", sum.FaultsPerMinute, sum)
 	}
 }

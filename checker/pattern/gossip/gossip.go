@@ -180,7 +180,7 @@ func declare() checker.Declaration {
 		Doc:     "replicas exchange all updates, lose none and become equal",
 		Kinds:   kinds.Names("gossip"),
 		Timely:  []string{"undelivered", "divergence", "stalled"},
-		Looks:   "whether each update has a unique ID (its dot: replica and counter)",
+		Looks:   "whether each update has a unique ID (a replica's name and a counter, such as n5.1)",
 		Records: true,
 		Fields:  []string{"dot", "dots", "ctx", "ts", "by"},
 		New:     checker.Bind(Check),
@@ -298,7 +298,7 @@ func (g *gossip) conclude() {
 		g.Skipped("missing versions in reads: none has ctx")
 	}
 	if g.forwarded > 0 {
-		g.Looked("whether forwarded writes overwrite acknowledged versions unknown to the node that forwarded them")
+		g.Looked("lost updates when a node forwards a write to a replica")
 	}
 	if g.hasRequests && g.Remembers == 0 {
 		g.Skipped("repeated requests: the option remembers is not set")

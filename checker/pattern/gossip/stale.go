@@ -29,7 +29,7 @@ func (g *gossip) checkStale(k *key) {
 		}
 		if w := g.missingVersion(k, a, sum, upTo); w != nil {
 			g.With(fact.Nodes.Are(g.replicas.Texts[a.replica])).With(fact.IDs.Are(w.String())).
-				Addf("stale-read", []int{w.acked, a.op}, "%s returned %s in op %d and lacked update %s, which had been acknowledged in op %d, before the read began", g.replicas.Texts[a.replica], g.value(a), a.op, w, w.acked)
+				Addf("stale-read", []int{w.acked, a.op}, "%s returned %s to a read in op %d. The read missed update %s, which had been acknowledged in op %d, before the read began", g.replicas.Texts[a.replica], g.value(a), a.op, w, w.acked)
 		}
 	})
 }

@@ -242,7 +242,7 @@ func (p *check) predecessor(i int, n int32, log *replicaLog, idx uint64, op int3
 	if had.by > 0 && want > 0 && had.op != want-1 && p.positions.Get(uint64(op)) == idx+1 {
 		fork := fact.Entries{Replica: p.ops.Name(had.op), Primary: p.ops.Name(want - 1)}
 		p.With(fact.IDs.Are(fork.Primary)).With(fact.Fork.Is(fork)).
-			Addf("divergence", []int{had.by - 1, i}, "op %d: %s applied entry %s at log position %d after entry %s. The primary has it after entry %s",
+			Addf("divergence", []int{had.by - 1, i}, "op %d: %s applied entry %s at log position %d. The previous entry in its log is %s, but in the primary's log it is %s",
 				i, p.nodes.Names[n], p.ops.Name(op), idx, fork.Replica, fork.Primary)
 	}
 }

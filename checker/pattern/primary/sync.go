@@ -132,7 +132,7 @@ func (log *replicaLog) heldAt(idx uint64, op int32) bool {
 // acknowledged write on disk. It does so if Options.Copies is set.
 func (p *check) reportCopies() {
 	if p.o.Copies == 0 {
-		p.Skipped("how many replicas store each acknowledged write: no minimum is configured")
+		p.Skipped("how many replicas store each acknowledged write: this configuration promises no minimum number of copies")
 	} else {
 		p.Looked(fmt.Sprintf("how many replicas store each acknowledged write: at least %d besides the primary", p.o.Copies))
 	}

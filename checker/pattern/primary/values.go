@@ -17,14 +17,14 @@ import (
 // there. It also compares the entries of the log with the requests of clients.
 func (p *check) values() {
 	if !p.terms.hasEffects {
-		p.Skipped("agreement of answers with the log: no append record has the field does")
+		p.Skipped("agreement of responses with the log: no append record has the field does")
 		return
 	}
 	if p.terms.overwritten {
-		p.Skipped("agreement of answers with the log: a primary put two entries at one position")
+		p.Skipped("agreement of responses with the log: a primary put two entries at one position")
 		return
 	}
-	p.Looked("agreement of answers with the log")
+	p.Looked("agreement of responses with the log")
 	p.requests = map[effect]*request{}
 	unknown := 0
 	for c := range p.h.Spans() {
@@ -162,7 +162,7 @@ func (p *check) wrongValue(end int) {
 			ops = append(ops, p.state.entries.Get(last).by-1)
 		}
 		p.twiceInList(end, value, k, at, nil)
-		p.Addf("wrong-value", ops, "op %d: %s read %.100s%s. The log up to position %d gives %.100s", end, p.h.Node(end), jsontext.Text(value), keyPhrase(" from key ", key), at, want)
+		p.Addf("wrong-value", ops, "op %d: %s read %.100s%s. According to the primary's log up to position %d, the value is %.100s", end, p.h.Node(end), jsontext.Text(value), keyPhrase(" from key ", key), at, want)
 	case by == "at":
 		if idx, ok := records.Optional(p.Findings, end, "idx", p.h.Ext(end, "idx")); ok && uint64(idx) != k.version(at) {
 			p.Addf("wrong-value", []int{end}, "op %d: %s read%s and named log entry %d as its last write. Up to position %d that is entry %d", end, p.h.Node(end), keyPhrase(" key ", key), idx, at, k.version(at))
@@ -212,7 +212,7 @@ func (p *check) wrongOutcome(f string, begin, end int) {
 			p.Addf("wrong-outcome", []int{end}, "op %d: log entry %d was acknowledged, but no primary recorded it", end, idx)
 			return
 		case !jsontext.Null(p.h.Ext(end, "op")) && p.ops.Of(p.h.Ext(end, "op")) != e.op:
-			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: write %s was acknowledged as log entry %d, but that position holds entry %s (op %d)", end, display.Name(string(p.h.Ext(end, "op"))), idx, p.ops.Name(e.op), e.by-1)
+			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: the write with the ID %s was acknowledged at log position %d, but that position holds entry %s (op %d)", end, display.Name(string(p.h.Ext(end, "op"))), idx, p.ops.Name(e.op), e.by-1)
 			return
 		case !slices.Equal(want, e.does):
 			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: the client asked for %s, but log entry %d is %s (op %d)", end, describe(want), idx, describe(e.does), e.by-1)

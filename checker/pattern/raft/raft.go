@@ -112,7 +112,7 @@ func declare() checker.Declaration {
 		Doc:     "Raft's properties of logs and leaders, and progress after faults",
 		Kinds:   kinds.Names("raft"),
 		Timely:  []string{"no-progress"},
-		Looks:   "Raft's properties of logs and leaders",
+		Looks:   "Raft's invariants, such as election safety and log matching",
 		Records: true,
 		Fields:  []string{"op", "idx"},
 		New:     checker.Bind(Check),

@@ -97,7 +97,7 @@ func TestHuntInterrupted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.Wait(t).Want(t, clitest.ExitUnknown, "0 seeds: 0 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed", "interrupted: 1000 of 1000 seeds were not run to the end")
+	p.Wait(t).Want(t, clitest.ExitUnknown, "0 seeds: 0 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed to run", "interrupted: 1000 of 1000 seeds were not run to the end")
 }
 
 // A job scheduler may send SIGTERM to all processes of a hunt. The workers ignore

@@ -93,8 +93,8 @@ func (c Coverage) lines() (lines []string) {
 	reached, never := c.Reached.Phrases()
 	list("defects tested for", c.Had)
 	list("defects not tested for", c.Lacked)
-	add("faults that no run injected and verified", c.NeverRanText())
-	add("workload variants that were skipped, since the client does not declare them (see the workloads command)", strings.Join(c.VariantsLacking, ", "))
+	add("faults not tested (never injected, or no effect seen)", c.NeverRanText())
+	add("workload variants that were skipped, since your client program does not announce support for them (see the workloads command)", strings.Join(c.VariantsLacking, ", "))
 	add("events seen", reached)
 	add("events never seen", never)
 	if c.Declare != nil {

@@ -290,7 +290,7 @@ func TestFaultNeverRanOnlyIfEveryShardSaysSo(t *testing.T) {
 	} {
 		m.counted = append(m.counted, &record{Tally: &hunt.Tally{}, Coverage: Coverage{NeverRan: never}})
 	}
-	if r := m.result(nil); !strings.Contains(r.String()+"\n", "\nfaults that no run injected and verified: delay; kill at db or lb\n") {
+	if r := m.result(nil); !strings.Contains(r.String()+"\n", "\nfaults not tested (never injected, or no effect seen): delay; kill at db or lb\n") {
 		t.Errorf("got\n%s", r)
 	}
 }

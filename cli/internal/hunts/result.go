@@ -81,9 +81,6 @@ const problemsShown = 10
 // String returns the result for the terminal, without the story of a run.
 func (r Result) String() string {
 	parts := []string{r.Tally.String()}
-	if len(r.Found) > 0 {
-		parts = append(parts, "invalid seeds are listed with their kinds of anomalies; the help topic anomalies explains each kind")
-	}
 	if r.Warning != "" {
 		parts = append(parts, "warning: "+r.Warning)
 	}
@@ -128,7 +125,8 @@ func (r Result) GroupsText() string {
 	}
 	lines[0] += " (a find is a group of invalid runs with the same symptom)"
 	if r.New() > 0 {
-		lines = append(lines, fmt.Sprintf("to tolerate a find in later hunts, copy the text after %q into a --known file", r.Status(Group{})))
+		lines = append(lines, fmt.Sprintf("to keep a find from failing later hunts, copy the text after %q into a --known file", r.Status(Group{})),
+			`that text names the main anomaly; any anomalies after "with" are probably its consequences`)
 	}
 	for i, g := range r.Groups {
 		if i == groupsShown {

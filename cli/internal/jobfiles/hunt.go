@@ -76,7 +76,7 @@ func huntCounts(r hunts.Result) [][2]string {
 		counts = append(counts, [2]string{"events never seen", never})
 	}
 	if faults := r.NeverRanText(); faults != "" {
-		counts = append(counts, [2]string{"faults that no run injected and verified", faults})
+		counts = append(counts, [2]string{"faults not tested (never injected, or no effect seen)", faults})
 	}
 	if r.Settings.Soak {
 		counts = append(counts, [2]string{"unchecked", r.Unchecked})

@@ -205,7 +205,7 @@ func (d DryRun) Lines() []string {
 			faults += "; " + part[0] + part[1]
 		}
 	}
-	lines := append(slices.Clone(d.Notes), fmt.Sprintf("%-9s  %s (--world %s): %s", d.Command, d.Target, d.World, strings.Join(settings, ", ")), "faults     "+faults)
+	lines := append(slices.Clone(d.Notes), fmt.Sprintf("%-9s  system %s (--world %s): %s", d.Command, d.Target, d.World, strings.Join(settings, ", ")), "faults     "+faults)
 	if d.Unchecked != nil {
 		lines = append(lines, "A dry run does not check: "+strings.Join(d.Unchecked, "; "))
 	}

@@ -49,7 +49,7 @@ func (s Spec) checkSoak() error {
 
 func adaptAt(f *Flag, c Form) {
 	if c.Command == Hunt {
-		f.Usage = "soak-test a running system at these addresses, which writes data to it. The test consists of short runs (rounds) with fresh keys and no faults. " +
-			"Each seed is one round. With --for and without --seeds, rounds repeat until the time is up, and the last one runs to its end"
+		f.Usage = "soak-test a running system at these addresses, without faults. The test writes data to the system. " +
+			"It consists of short runs (rounds), each with fresh keys. Limit their number with --seeds, or the total time with --for. The last round finishes even if the time is up"
 	}
 }

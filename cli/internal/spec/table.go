@@ -52,11 +52,11 @@ var table = slices.Concat(
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
 		traits: runOnly,
-		Usage:  "let --seed pick the settings that you omit, as a hunt does; use it to repeat a hunt's run",
+		Usage:  "derive random values from --seed for the flags that you omit, as a hunt does; use it to repeat a hunt's run",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
 		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
-		Usage: "maximum number of runs, one for each seed; applies even with --for",
+		Usage: "stop after N runs, each with its own seed, even if --for has time left",
 	}, {
 		Name: "for", field: func(s *Spec) any { return &s.Search.For },
 		scope: ofSearch, traits: huntOnly | positive,
@@ -97,11 +97,11 @@ var table = slices.Concat(
 	}, {
 		Name: "seed-limit", field: func(s *Spec) any { return &s.Search.SeedLimit },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "abort a run after this much real time (default 1m; no limit in containers)",
+		Usage: "wall-clock timeout of each run (default 1m; no limit in containers)",
 	}, {
 		Name: "twice", field: func(s *Spec) any { return &s.Search.Twice },
 		scope: ofSearch, traits: huntOnly | hiddenForReal, initial: "50",
-		Usage: "run every Nth simulated seed twice and compare the histories; 0: none",
+		Usage: "check determinism by simulating every Nth seed twice; 0 disables the check",
 	}, {
 		Name: "heartbeat", field: func(s *Spec) any { return &s.Search.Heartbeat },
 		scope: ofOutput, traits: huntOnly, initial: HeartbeatDefault.String(),
@@ -118,7 +118,7 @@ var table = slices.Concat(
 	}, {
 		Name: "pod-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.Image },
 		scope: ofJob, traits: huntOnly,
-		Usage: "base image that can run your client, such as python:3 (default: the same image as --engine-image)",
+		Usage: "base image for torture and your client in each pod. It must have your client's runtime, such as python:3 (default: the same image as --engine-image)",
 	}, {
 		Name: "engine-image", Value: "REF", field: func(s *Spec) any { return &s.Pods.EngineImage },
 		scope: ofJob, traits: huntOnly, initial: "docker:29-dind",
@@ -154,7 +154,7 @@ var table = slices.Concat(
 	}, {
 		Name: "writeback", Value: "MODE", field: func(s *Spec) any { return &s.Base.Writeback },
 		traits: realOnly | injects, Choices: names(system.Writebacks),
-		Usage: "which unsynced writes survive a power loss: none (the default), ordered (a prefix of each file's writes), pages (random pages), or strict (like none, but new and renamed files also need an fsync of their directory)",
+		Usage: "which unsynced writes survive a power loss: none (all are lost; the default), ordered (a prefix of each file's writes), pages (random pages), or strict (like none, but new and renamed files also need an fsync of their directory)",
 	}}),
 	group("Load and timing", []Flag{{
 		Name: "clients", field: func(s *Spec) any { return &s.Base.Clients },
@@ -163,7 +163,7 @@ var table = slices.Concat(
 	}, {
 		Name: "rate", field: func(s *Spec) any { return &s.Base.Rate },
 		traits: positive, initial: "100", adapt: adaptRate,
-		Usage: "operations per second of all clients together; 1e6: no limit",
+		Usage: "operations per second of all clients together; use 1e6 for no limit",
 	}, {
 		Name: "read-share", field: func(s *Spec) any { return &s.ReadShare },
 		traits: drawsOps,
@@ -187,7 +187,7 @@ var table = slices.Concat(
 	}, {
 		Name: "recovery", field: func(s *Spec) any { return &s.Base.Recovery },
 		traits: positive,
-		Usage:  "time from healing all faults to the final operations (default 10s)",
+		Usage:  "time that the system gets to recover after all faults are healed, before the final reads (default 10s)",
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects, Former: "quiet",
@@ -224,7 +224,7 @@ var table = slices.Concat(
 	}, {
 		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
 		traits: ownOnly,
-		Usage:  "the part that a service or container plays in the test: node (gets requests and faults), read-only (reads and faults), internal (only faults), job (runs once), bystander (no faults) or off (not started); NAME may contain *",
+		Usage:  "the part that a service or container plays in the test: node (gets requests and faults), read-only (gets reads and faults), internal (gets faults but no requests), job (runs once), bystander (runs without faults) or off (not started); NAME may contain *",
 	}, {
 		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
 		traits: ownOnly | starts,
@@ -236,7 +236,7 @@ var table = slices.Concat(
 	}, {
 		Name: "data", Value: "[NAME=]DIR", field: func(s *Spec) any { return &s.System.Nodes.Data },
 		traits: ownOnly | starts,
-		Usage:  "directory of a node's state, besides its volumes; can be repeated",
+		Usage:  "directory in which a node stores its data, if that is not a volume already; can be repeated",
 	}, {
 		Name: "fatal-log", Value: "REGEXP", field: func(s *Spec) any { return &s.System.Nodes.FatalLog },
 		traits: ownOnly | starts,
