@@ -20,7 +20,7 @@ func ExampleHunt() {
 		Seeds:   2,
 		Nemesis: []nemesis.Kind{nemesis.Partition},
 	})
-	// Output: 2 seeds: 2 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed to run
+	// Output: 2 seeds: 2 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed with an error
 }
 
 // This search tries every execution of three nodes with one broadcast and no crash.

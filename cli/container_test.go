@@ -71,7 +71,7 @@ func TestContainersSabotage(t *testing.T) {
 			if n := strings.Count(why, "observed in force") + strings.Count(why, "could not verify"); n < 2 {
 				t.Errorf("faults of %d kinds were looked for: %s", n, why)
 			}
-			if strings.Contains(why, " faults: want") {
+			if strings.Contains(why, " faults, but a verdict needs") {
 				t.Errorf("a fault was seen in force: %s", why)
 			}
 		})

@@ -26,7 +26,7 @@ func shortProgress(t *hunt.Tally, limit time.Duration) string {
 
 // withoutZeros returns a line of progress without the rare outcomes that no seed has had.
 func withoutZeros(line string) string {
-	return strings.NewReplacer(", 0 vacuous", "", ", 0 unknown", "", ", 0 failed to run", "").Replace(line)
+	return strings.NewReplacer(", 0 vacuous", "", ", 0 unknown", "", ", 0 failed", "").Replace(line)
 }
 
 // progressText returns the progress of a hunt in one line. limit is the value of --for;
@@ -47,7 +47,7 @@ func outcomes(t *hunt.Tally) string {
 	if t.Known > 0 {
 		known = fmt.Sprintf(" %d known,", t.Known)
 	}
-	return fmt.Sprintf("%d valid, %d invalid,%s %d vacuous, %d unknown, %d failed to run", t.Valid, t.Invalid, known, t.Vacuous, t.Unknown, t.Failed)
+	return fmt.Sprintf("%d valid, %d invalid,%s %d vacuous, %d unknown, %d failed", t.Valid, t.Invalid, known, t.Vacuous, t.Unknown, t.Failed)
 }
 
 // timeLeft returns a clause such as ", 2m0s left", or "" if that is not known.

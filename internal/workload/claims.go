@@ -54,7 +54,7 @@ func (r Run) Claims() (c Claims) {
 		c.add(e, d)
 	}
 	if len(r.Nodes) > 1 && r.Leader == "" && !r.Leaderless {
-		c.Misses = append(c.Misses, "if the system has a leader, defects that show while the leader is partitioned (tell torture how to identify the leader, with x-torture.leader in the compose file; then pass --nemesis partition --aim primaries)")
+		c.Misses = append(c.Misses, "if the system has a leader, defects that show while the leader is partitioned (tell torture how to identify the leader, with x-torture.leader in the compose file; then pass --nemesis partition --aim leader)")
 	}
 	if len(r.Nodes) > 1 && e.traits.oneKey && !slices.Contains(r.Variants, variant.SeveralSets) {
 		c.Misses = append(c.Misses, "if the system is sharded, defects in shards that got no requests (the workload "+r.Workload+" uses a single key)")

@@ -128,7 +128,8 @@ func TestAgain(t *testing.T) {
 	})
 	tally, err := h.Run(t.Context())
 	_, seeds, _ := strings.Cut(tally.String(), "\n")
-	if want := `  invalid: seed 4: lost
+	if want := `invalid seeds are listed below with the kinds of anomalies in their runs; torture help anomalies explains each kind
+  invalid: seed 4: lost
     again 4
   failed: seed 7: torn
     again 7

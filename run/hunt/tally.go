@@ -227,7 +227,7 @@ func (t *Tally) String() string {
 	if t.Known > 0 {
 		fmt.Fprintf(&b, "%d known, ", t.Known)
 	}
-	fmt.Fprintf(&b, "%d vacuous, %d unknown, %d failed to run", t.Vacuous, t.Unknown, t.Failed)
+	fmt.Fprintf(&b, "%d vacuous, %d unknown, %d failed with an error", t.Vacuous, t.Unknown, t.Failed)
 	if t.Unproven > 0 {
 		fmt.Fprintf(&b, "; %d valid but unproven", t.Unproven)
 	}
@@ -264,7 +264,7 @@ func (t *Tally) String() string {
 	}
 	const most = 20
 	if len(t.Found) > 0 {
-		b.WriteString("\neach invalid seed is listed with the kinds of anomalies in its run; the help topic anomalies explains each kind")
+		b.WriteString("\ninvalid seeds are listed below with the kinds of anomalies in their runs; torture help anomalies explains each kind")
 	}
 	for _, f := range t.Found[:min(len(t.Found), most)] {
 		fmt.Fprintf(&b, "\n  invalid: seed %d: %s", f.Seed, strings.Join(f.Kinds, ", "))

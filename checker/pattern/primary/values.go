@@ -48,7 +48,7 @@ func (p *check) values() {
 		}
 	}
 	if unknown > 0 {
-		p.Skipped(fmt.Sprintf("agreement of %d answers with the log: they do not name its term", unknown))
+		p.Skipped(fmt.Sprintf("agreement of %d responses with the log: they do not name its term", unknown))
 	}
 	p.state.keys = map[string]*keyState{}
 	for _, r := range p.terms.all {
@@ -212,7 +212,7 @@ func (p *check) wrongOutcome(f string, begin, end int) {
 			p.Addf("wrong-outcome", []int{end}, "op %d: log entry %d was acknowledged, but no primary recorded it", end, idx)
 			return
 		case !jsontext.Null(p.h.Ext(end, "op")) && p.ops.Of(p.h.Ext(end, "op")) != e.op:
-			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: the write with the ID %s was acknowledged at log position %d, but that position holds entry %s (op %d)", end, display.Name(string(p.h.Ext(end, "op"))), idx, p.ops.Name(e.op), e.by-1)
+			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: write %s was acknowledged as log entry %d, but that position holds entry %s (op %d)", end, display.Name(string(p.h.Ext(end, "op"))), idx, p.ops.Name(e.op), e.by-1)
 			return
 		case !slices.Equal(want, e.does):
 			p.Addf("wrong-outcome", []int{end, e.by - 1}, "op %d: the client asked for %s, but log entry %d is %s (op %d)", end, describe(want), idx, describe(e.does), e.by-1)

@@ -97,7 +97,7 @@ func TestHuntInterrupted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.Wait(t).Want(t, clitest.ExitUnknown, "0 seeds: 0 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed to run", "interrupted: 1000 of 1000 seeds were not run to the end")
+	p.Wait(t).Want(t, clitest.ExitUnknown, "0 seeds: 0 valid, 0 invalid, 0 vacuous, 0 unknown, 0 failed with an error", "interrupted: 1000 of 1000 seeds were not run to the end")
 }
 
 // A job scheduler may send SIGTERM to all processes of a hunt. The workers ignore
@@ -157,5 +157,5 @@ func TestHuntKeepsEach(t *testing.T) {
 func TestHuntTellsWhereCrashesCame(t *testing.T) {
 	short.Skip(t, "hunts of several seeds")
 	clitest.Run(t, "hunt", "total", "--nemesis", "kill,loss", "--seeds", "6", "--time-limit", "10s", "--workers", "1", "--store", t.TempDir()).
-		Want(t, clitest.ExitValid, "crash coverage: the hunt crashed nodes at ", "just before or after a disk write, fsync or send")
+		Want(t, clitest.ExitValid, "crash coverage: nodes passed through ", "the hunt crashed them at ", "next to a disk write, fsync or send")
 }

@@ -116,7 +116,7 @@ func adaptAim(f *Flag, c Form) {
 	const usage = "nodes that faults hit: primaries (leaders), !primaries (the others), one, minority, majority or all. " +
 		"You can also name a role%s, nodes (n1,n3), the links between two groups ('n1|n2,n3'), or a partition's shape such as halves (default: random)"
 	roles := c.Target.RoleNames()
-	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, " of the target (such as replica), a service of your compose file")
+	f.Usage, f.General = fmt.Sprintf(usage, " ("+strings.Join(roles, ", ")+")"), fmt.Sprintf(usage, " of the target (such as leader or replica), a service of your compose file")
 	f.Choices = append([]string{"one", "minority", "majority", "all", "primaries", "!primaries"}, roles...)
 }
 

@@ -50,6 +50,6 @@ func (s Spec) checkSoak() error {
 func adaptAt(f *Flag, c Form) {
 	if c.Command == Hunt {
 		f.Usage = "soak-test a running system at these addresses, without faults. The test writes data to the system. " +
-			"It consists of short runs (rounds), each with fresh keys. Limit their number with --seeds, or the total time with --for. The last round finishes even if the time is up"
+			"It consists of short runs (rounds), each with fresh keys. --seeds sets the number of rounds. With only --for, rounds repeat until the time is up, and the last one runs to its end"
 	}
 }

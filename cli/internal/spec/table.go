@@ -187,7 +187,7 @@ var table = slices.Concat(
 	}, {
 		Name: "recovery", field: func(s *Spec) any { return &s.Base.Recovery },
 		traits: positive,
-		Usage:  "time that the system gets to recover after all faults are healed, before the final reads (default 10s)",
+		Usage:  "time that the system gets to recover after all faults are healed, before the final operations, such as reads of all keys (default 10s)",
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects, Former: "quiet",
