@@ -23,7 +23,7 @@ import (
 // targets show prints it.
 func TestMinOps(t *testing.T) {
 	args := []string{"run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "500ms", "--store", t.TempDir()}
-	do(t, args...).Want(t, exitVacuous, "want 100")
+	do(t, args...).Want(t, exitVacuous, "needs 100")
 	do(t, "targets", "show", "total").Want(t, exitValid, "vacuous below 100 operations, in containers 20", "So many operations must succeed in the whole run")
 	sound := total.Target
 	t.Cleanup(func() { total.Target = sound })
