@@ -158,7 +158,7 @@ containers or in a deterministic simulator.
 
 Easily confused:
   list, targets      list shows your recorded runs; targets shows what can be run
-  replay, reproduce  replay repeats a run of yours; reproduce shows a real system's published defect
+  replay, reproduce  replay repeats a run of yours; reproduce triggers a published bug, as in etcd
   prune, clean       prune deletes runs from the disk; clean removes what is left in Docker` + exitStatus +
 			"\n\nFor a command's flags, see torture COMMAND --help. For a target's, see torture run TARGET --help.",
 		Example: examples(a.sample(),

@@ -149,14 +149,17 @@ func (s *scene) after(i, j int) string {
 	if s.begin(j) <= i || s.h.Type(i) != histories.OK {
 		return ""
 	}
-	earlier, gap := s.request(i), ""
+	earlier, gap, began := s.request(i), "", ""
 	if earlier == s.request(j) {
 		earlier = "earlier " + earlier
 	}
 	if d := s.between(i, s.begin(j)); s.timed() && d > 0 {
 		gap = brief(d) + " "
+		if at := s.at(s.begin(j)); at != s.at(j) { // the gap ends here, and not at the time of the answer
+			began = " " + at
+		}
 	}
-	return ", although the " + earlier + " had ended " + gap + "before this request began"
+	return ", although the " + earlier + " had ended " + gap + "before this request began" + began
 }
 
 // missing tells which node acknowledged or showed an element, and which answered a read without it.

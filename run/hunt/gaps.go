@@ -37,6 +37,6 @@ func (g *Gaps) add(seed []sim.Gap) {
 func (g *Gaps) String() string {
 	return fmt.Sprintf("crash coverage: nodes passed through %d distinct crash points, and the hunt crashed them at %d of these\n"+
 		"  (a crash point lies between two actions of a node, such as a disk write and a reply; similar points count once)\n"+
-		"  of the %d crash points next to a disk write, fsync or send, the hunt tried %d",
+		"  %d of all these points are next to a disk write, fsync or send; the hunt crashed nodes at %d of those",
 		g.Occurred, g.Crashed, g.Sharp, g.SharpHit)
 }

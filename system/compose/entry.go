@@ -43,7 +43,7 @@ func (r *reader) bestEntry(candidates, all []*service) (*service, string) {
 		if outer := onlyWayTo(proxy, withPart(candidates, partFrontend), all); outer != nil {
 			return outer, "it publishes the only way to " + proxy.Name
 		}
-		return proxy, "a proxy in front of the application"
+		return proxy, "a proxy, so clients connect here"
 	}
 	servers := filter(candidates, func(s *service) bool { return s.part == partServer || s.part == partWorker && s.published() != nil })
 	if len(servers) == 0 {

@@ -40,7 +40,7 @@ func (r *reader) summary(all system.System, services []*service) (text string, a
 	}
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "node\tservice\ttreated as\tport\tdata\twhy")
+	fmt.Fprintln(w, "node\tservice\ttreated as\tport\tdata\tnotes")
 	for _, row := range rows {
 		nodes := "-"
 		if row.first != "" {
@@ -93,6 +93,6 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	for _, v := range n.Shared {
 		dirs = append(dirs, v.Path+" (shared)")
 	}
-	data := cmp.Or(strings.Join(dirs, ", "), "image's volumes")
+	data := cmp.Or(strings.Join(dirs, ", "), "set by image")
 	return [5]string{s.Name, string(kind), port, data, strings.Join(distinct([]string{why, whyPort}), "; ")}
 }

@@ -91,7 +91,7 @@ func (c Coverage) lines() (lines []string) {
 		}
 	}
 	reached, never := c.Reached.Phrases()
-	list("defects tested for", c.Had)
+	list("defects tested for (whether found or not)", c.Had)
 	list("defects not tested for", c.Lacked)
 	add("faults not tested (never injected, or no effect seen)", c.NeverRanText())
 	add("workload variants that were skipped, since your client program does not announce support for them (see the workloads command)", strings.Join(c.VariantsLacking, ", "))

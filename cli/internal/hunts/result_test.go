@@ -36,7 +36,7 @@ func TestOnlyNewFindsGetTheHintAtKnown(t *testing.T) {
 
 func TestDefectKeepsItsStoredNameOnlyInJSON(t *testing.T) {
 	r := Result{Tally: new(hunt.Tally), Coverage: Coverage{Had: []string{workload.NoSync.Name()}, Lacked: []string{workload.LateSync.Name()}}}
-	want := "defects tested for:\n  writes acknowledged before fsync\n" +
+	want := "defects tested for (whether found or not):\n  writes acknowledged before fsync\n" +
 		"defects not tested for:\n  writes acknowledged while their fsync is still in progress"
 	if !strings.Contains(r.String(), want) {
 		t.Errorf("the text lacks %q:\n%s", want, r)

@@ -93,12 +93,12 @@ func adaptNemesis(f *Flag, c Form) {
 	offered := names(c.Target.Offered())
 	f.Choices = append([]string{"all", "none"}, offered...)
 	f.Usage = "comma-separated faults: " + strings.Join(append(offered, "none"), ", ") + "; all: those that the guarantees cover"
-	general, ofReal := "all", "all that the system promises to survive"
+	general, ofReal := " (default all)", "all that the system promises to survive"
 	if c.Command == Run {
-		ofReal = "kill,partition,pause,power,stop, except any that it does not tolerate"
-		general += "; for your own system " + OwnFaults + "; for a built-in real system such as etcd, " + ofReal
+		ofReal = "kill,partition,pause,power,stop, except faults that the system does not tolerate"
+		general = ". For your own system, the default is " + OwnFaults + ". Built-in real systems such as etcd default to " + ofReal + ". Other targets default to all"
 	}
-	f.General = "comma-separated faults, such as partition,kill,pause,clock, or none. The value all selects every fault that the target claims to tolerate (default " + general + ")"
+	f.General = "comma-separated faults, such as partition,kill,pause,clock, or none. The value all selects every fault that the target claims to tolerate" + general
 	if c.real() {
 		f.shown = ofReal
 	}
