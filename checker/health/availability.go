@@ -362,7 +362,7 @@ func (a *availability) judge() {
 		}
 		a.Stats["requests"] = requests
 	} else if len(a.o.Services) > 0 {
-		a.Skipped("availability during faults: a node must answer only after it has been up and connected for a while, and the run has no request to judge at such a time")
+		a.Skipped("availability during faults: the check needs requests to nodes that have had time to start and connect, and the run has none")
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 
 const (
 	noRecovery = "no-recovery"
-	underLoad  = "availability under load after the last fault"
+	underLoad  = "availability under load, between the last fault and the end of the load"
 	atTheEnd   = "availability at the end of the run"
 )
 
@@ -45,7 +45,7 @@ func Checker(o Options) checker.Checker {
 		// The other nodes must also answer without those that a fault has removed from their group.
 		healed, ok := j.line.Healed("membership")
 		if final := checker.EndingOf(h).From; !ok || final == h.Len() || healed > final {
-			j.Skipped("recovery of nodes: the run has no final operations after the last fault was healed")
+			j.Skipped("recovery of nodes: the run lacks the final phase, in which clients test the healed cluster")
 			j.judgeUpgraded()
 			return j.Result()
 		}
@@ -143,7 +143,7 @@ func (p *Probe) servedClasses() string {
 	if slices.Sort(names); len(names) == 0 {
 		return " (only refusals that were usual before the faults)"
 	}
-	return " (" + plural.List(names, "and") + " requests succeeded)"
+	return " (operations of type " + plural.List(names, "and") + " succeeded)"
 }
 
 // describe returns a sentence about a loss, and the calls that show it.

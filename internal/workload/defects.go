@@ -116,7 +116,7 @@ var particular = []row{
 	{id: RacingKeys, name: "concurrent repeats that both find their key unused", rule: repeated(idempotent.Concurrent, "more --clients"),
 		shown: "races between concurrent requests with the same idempotency key"},
 	{id: LocalKeys, name: "idempotency keys that only one node knows", rule: (*evidence).localKeys,
-		shown: "retries that another node applies again, since nodes do not share idempotency keys"},
+		shown: "idempotency keys that are not shared between nodes"},
 	{id: VolatileKeys, name: "idempotency keys that a restart forgets", rule: (*evidence).volatileKeys, needsFault: true},
 	{id: KeyApart, name: "idempotency keys that are stored apart from their effects", rule: (*evidence).keyApart, needsFault: true,
 		shown: "idempotency keys that are not committed atomically with their effects"},

@@ -298,7 +298,7 @@ func (g *gossip) conclude() {
 		g.Skipped("missing versions in reads: none has ctx")
 	}
 	if g.forwarded > 0 {
-		g.Looked("lost updates: a forwarded write may replace an acknowledged value only if its coordinator had seen that value")
+		g.Looked("lost updates: whether a forwarded write replaced an acknowledged value that the forwarding node had not seen")
 	}
 	if g.hasRequests && g.Remembers == 0 {
 		g.Skipped("repeated requests: the option remembers is not set")

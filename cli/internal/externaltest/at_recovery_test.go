@@ -25,7 +25,7 @@ func TestServiceAtTheEnd(t *testing.T) {
 		says      string
 	}{
 		"no write succeeds":        {final + writes, `[ -e $END ] && error=read-only`, clitest.ExitUnknown, "book requests (read-only)"},
-		"a client stays cut off":   {final + writes, `[ -e $END ] && [ $old ] && error=closed`, clitest.ExitValid, "availability at the end of the run (book requests succeeded)"},
+		"a client stays cut off":   {final + writes, `[ -e $END ] && [ $old ] && error=closed`, clitest.ExitValid, "availability at the end of the run (operations of type book succeeded)"},
 		"a usual refusal prevails": {final + writes, `if [ -e $END ] || [ $((n % 4)) = 0 ]; then error=taken; fi`, clitest.ExitValid, "my rule"},
 		"the generator has ended":  {final + "; exit" + writes, `:`, clitest.ExitValid, "no request followed the final operations"},
 	} {

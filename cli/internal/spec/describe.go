@@ -40,7 +40,7 @@ func adaptWorld(f *Flag, c Form) {
 func adaptTimeLimit(f *Flag, c Form) {
 	switch {
 	case c.Command == Hunt:
-		f.Usage = "duration of each run, such as 30s (default: 20s or more, depending on its faults)"
+		f.Usage = "duration of the load in each run, such as 30s (default: 20s or more, depending on its faults)"
 	case c.real():
 		f.Usage = "duration of the run, such as 30s (default 1m)"
 	}

@@ -27,7 +27,7 @@ var table = slices.Concat(
 	}, {
 		Name: "time-limit", field: func(s *Spec) any { return &s.Base.TimeLimit },
 		traits: positive, adapt: adaptTimeLimit,
-		Usage: "duration of a run, such as 30s (default 1m in containers, 20s or more in sim)",
+		Usage: "duration of the load and the faults, such as 30s (default 1m in containers, 20s or more in sim)",
 	}, {
 		Name: "nodes", field: func(s *Spec) any { return &s.Base.Nodes },
 		traits: positive | starts | declares, adapt: adaptNodes,
