@@ -171,7 +171,7 @@ func TestHelpOfInstalledProgram(t *testing.T) {
 
 func TestHelpHasTheDefaultsOfAnOwnSystem(t *testing.T) {
 	timeout := "default " + spec.OwnSystem().Timeout(node.Options{}).String() + " for real systems and your own"
-	for command, wants := range map[string][]string{"run": {timeout, "for your own system " + spec.OwnFaults}, "hunt": {timeout}} {
+	for command, wants := range map[string][]string{"run": {timeout, "For your own system, the default is " + spec.OwnFaults}, "hunt": {timeout}} {
 		page := strings.Join(strings.Fields(do(t, command, "--help").Stdout), " ")
 		for _, want := range wants {
 			if !strings.Contains(page, want) {

@@ -362,7 +362,7 @@ func (a *availability) judge() {
 		}
 		a.Stats["requests"] = requests
 	} else if len(a.o.Services) > 0 {
-		a.Skipped("availability during faults: the check needs requests to nodes that have had time to start and connect, and the run has none")
+		a.Skipped("availability during faults: the run has no request that a node certainly had to serve (for example, a starting node need not serve any)")
 	}
 }
 

@@ -45,7 +45,7 @@ func Checker(o Options) checker.Checker {
 		// The other nodes must also answer without those that a fault has removed from their group.
 		healed, ok := j.line.Healed("membership")
 		if final := checker.EndingOf(h).From; !ok || final == h.Len() || healed > final {
-			j.Skipped("recovery of nodes: the run lacks the final phase, in which clients test the healed cluster")
+			j.Skipped("recovery of nodes: the run does not end with final operations (such as final reads) on a fault-free cluster")
 			j.judgeUpgraded()
 			return j.Result()
 		}

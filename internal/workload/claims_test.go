@@ -233,7 +233,7 @@ func TestNearMisses(t *testing.T) {
 
 func TestAdviceWithOneClientFacingNodeAsksForASecond(t *testing.T) {
 	for words, want := range map[string]string{
-		"+pause -pause write:n1:x read:n1:x": " (if the system has replicas, send clients directly to several of them; then try --nemesis ",
+		"+pause -pause write:n1:x read:n1:x": " (if the system has replicas, send clients directly to several of them; in addition: --nemesis ",
 		"+pause -pause write:n1:x read:n2:x": " (--nemesis ",
 	} {
 		misses := strings.Join(runOf(t, "register", words).Claims().Misses, "\n")

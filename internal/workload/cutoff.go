@@ -122,7 +122,7 @@ func atTwoNodes(r rule) rule {
 	return func(e *evidence) (bool, string) {
 		exposed, advice := r(e)
 		if !exposed && advice != "" && e.askedOneNode() {
-			advice = "if the system has replicas, send clients directly to several of them; then try " + advice
+			advice = "if the system has replicas, send clients directly to several of them; in addition: " + advice
 		}
 		return exposed, advice
 	}

@@ -117,10 +117,10 @@ func (p *check) answers() error {
 		}
 	}
 	if p.primaries > 1 && len(p.terms.all) < 2 && p.o.Reads != "primary" {
-		p.Skipped("real-time order of the reads and writes of each key: there were several primaries, but no terms are recorded, so version numbers may repeat")
+		p.Skipped("whether later writes of a key get higher version numbers: there were several primaries, but no terms are recorded, so version numbers may repeat")
 		return nil
 	}
-	p.Looked("real-time order of the reads and writes of each key")
+	p.Looked("whether later writes of a key get higher version numbers")
 	versions.Check(p.Findings, p.h, calls)
 	return nil
 }

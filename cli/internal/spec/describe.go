@@ -42,7 +42,7 @@ func adaptTimeLimit(f *Flag, c Form) {
 	case c.Command == Hunt:
 		f.Usage = "duration of the load in each run, such as 30s (default: 20s or more, depending on its faults)"
 	case c.real():
-		f.Usage = "duration of the run, such as 30s (default 1m)"
+		f.Usage = "duration of the load and the faults, such as 30s (default 1m)"
 	}
 }
 
