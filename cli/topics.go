@@ -124,7 +124,7 @@ These flags set the load, and the speed of nodes and links:
 		help.Row{"--rate", "operations per second of all clients together. With 1e6, each client continues as soon as it has an answer."},
 		help.Row{"--latency", "spreads the nodes over three regions, with this latency between them: lan (1 ms), wan (40 ms) or geo (120 ms)."},
 		help.Row{"--service-time", "in the simulator: time that a node needs for each message, request and timer, one after the other. The default is 0."},
-		help.Row{"--sync-time", "latency of each fsync, in the simulator or in a real system. The default is 0."},
+		help.Row{"--sync-time", "make each fsync take this long, to imitate a slow disk; in the simulator or in a real system. The default is 0."},
 		help.Row{"--cpus", "in containers: CPU limit of each node, such as 0.1. By default there is none."},
 	)+`
 

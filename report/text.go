@@ -27,6 +27,9 @@ const (
 	tableRows  = 30  // approximate maximum number of rows of a checker's table
 )
 
+// kindsExplained is the number of kinds of anomalies for which the text of a run usually has room to give an example.
+const kindsExplained = 4
+
 // Text writes the result of a run for a terminal, with the Explanation. It shows
 // the verdict, the anomalies with the most important ops, the run's directory, and how to
 // repeat the run. If torture failed before a client began an operation, it writes only the
@@ -251,7 +254,11 @@ func (t text) anomalies(lines int) {
 		return
 	}
 	if n := total(r); n > 1 {
-		fmt.Fprintf(t, "%s anomalies: %s\n", number(n), plain(strings.Join(kindCounts(r, r.Anomalies), ", ")))
+		counts := kindCounts(r, r.Anomalies)
+		fmt.Fprintf(t, "%s anomalies: %s\n", number(n), plain(strings.Join(counts, ", ")))
+		if len(counts) > kindsExplained && !t.in.ofFile() {
+			fmt.Fprintln(t, "the help topic anomalies explains each of these kinds")
+		}
 	}
 	t.ruledOut()
 	if sentences := explainRun(t.in); sentences != nil {

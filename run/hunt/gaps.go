@@ -36,7 +36,7 @@ func (g *Gaps) add(seed []sim.Gap) {
 
 func (g *Gaps) String() string {
 	return fmt.Sprintf("crash coverage: nodes passed through %d distinct crash points, and the hunt crashed them at %d of these\n"+
-		"  (a crash point lies between two actions of a node, such as a disk write and a reply; similar points count once)\n"+
-		"  %d of the %d points are next to a disk write, fsync or send; the hunt tested %d of the %d",
-		g.Occurred, g.Crashed, g.Sharp, g.Occurred, g.SharpHit, g.Sharp)
+		"  (a crash point lies between two actions of a node, such as a disk write and a reply; each such pair of actions in a handler counts once)\n"+
+		"  crashes matter most next to a disk write, fsync or send: the hunt crashed nodes at %d of %d such points",
+		g.Occurred, g.Crashed, g.SharpHit, g.Sharp)
 }

@@ -93,6 +93,6 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 	for _, v := range n.Shared {
 		dirs = append(dirs, v.Path+" (shared)")
 	}
-	data := cmp.Or(strings.Join(dirs, ", "), "set by image")
+	data := cmp.Or(strings.Join(dirs, ", "), "image's volumes, if any")
 	return [5]string{s.Name, string(kind), port, data, strings.Join(distinct([]string{why, whyPort}), "; ")}
 }

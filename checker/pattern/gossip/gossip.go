@@ -298,7 +298,7 @@ func (g *gossip) conclude() {
 		g.Skipped("missing versions in reads: none has ctx")
 	}
 	if g.forwarded > 0 {
-		g.Looked("lost updates: whether a forwarded write replaced an acknowledged value that the forwarding node had not seen")
+		g.Looked("lost updates: whether a write that one node passed to another overwrote an acknowledged value that the first node had not seen")
 	}
 	if g.hasRequests && g.Remembers == 0 {
 		g.Skipped("repeated requests: the option remembers is not set")

@@ -199,7 +199,7 @@ var table = slices.Concat(
 	}, {
 		Name: "sync-time", field: func(s *Spec) any { return &s.Base.SyncTime },
 		traits: positive | starts,
-		Usage:  "latency of each fsync, in the simulator or in a real system",
+		Usage:  "make each fsync take this long, to imitate a slow disk; in the simulator or in a real system",
 	}}),
 	group("Containers", []Flag{{
 		Name: "compose", Value: "FILE", field: func(s *Spec) any { return &s.System.Compose },
@@ -224,7 +224,7 @@ var table = slices.Concat(
 	}, {
 		Name: "treat", Value: "NAME=KIND,…", field: func(s *Spec) any { return &s.System.Nodes.Treat },
 		traits: ownOnly,
-		Usage:  "the part that a service or container plays in the test: node (gets requests and faults), read-only (gets reads and faults), internal (gets faults but no requests), job (runs once), bystander (runs without faults) or off (not started); NAME may contain *",
+		Usage:  "the part that a service or container plays in the test: node (gets requests and faults), read-only (gets reads and faults), internal (gets faults but no requests), job (a setup container that runs once), bystander (runs without faults) or off (not started); NAME may contain *",
 	}, {
 		Name: "port", Value: "[NAME=]PORT,…", field: func(s *Spec) any { return &s.System.Nodes.Port },
 		traits: ownOnly | starts,
