@@ -36,6 +36,7 @@ type journal struct {
 	head     *os.File
 	segment  *os.File
 	size     int64 // of the segment
+	failed   bool  // an append or a save has returned an error
 }
 
 // readJournal returns the snapshot and the records in dir, or an error if synced data is missing.
@@ -106,9 +107,10 @@ func (j *journal) readSegment(first uint64) (records [][]byte, err error) {
 }
 
 // append adds a record, and returns once it is durable.
-func (j *journal) append(record []byte) error {
+func (j *journal) append(record []byte) (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	defer func() { j.failed = j.failed || err != nil }()
 	if j.size >= int64(*segmentSize) {
 		if err := j.beginSegment(); err != nil {
 			return err
@@ -121,14 +123,20 @@ func (j *journal) append(record []byte) error {
 	}
 	j.size += int64(len(b))
 	if *defect == answerBeforeSync {
-		time.AfterFunc(time.Millisecond, func() {
-			j.mu.Lock()
-			defer j.mu.Unlock()
-			check(j.flush())
-		})
+		time.AfterFunc(time.Millisecond, j.flushLate)
 		return nil
 	}
 	return j.flush()
+}
+
+// flushLate is the background sync of the defect answer-before-sync. It does nothing after an error,
+// since the head would then name a frame that was never written.
+func (j *journal) flushLate() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if !j.failed {
+		check(j.flush())
+	}
 }
 
 // flush syncs the segment, and then advances the head.
@@ -173,9 +181,10 @@ func (j *journal) snapshotIsDue() bool {
 }
 
 // save replaces the snapshot and all records, and returns once the new snapshot is durable.
-func (j *journal) save(snapshot []byte) error {
+func (j *journal) save(snapshot []byte) (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	defer func() { j.failed = j.failed || err != nil }()
 	j.seq++
 	j.snapshot = j.seq
 	write := func() error { return replaceFile(j.path(snapshotFile), frame(snapshotFile, j.seq, snapshot)) }

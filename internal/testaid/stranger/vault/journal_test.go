@@ -155,6 +155,21 @@ func TestJournalIsNeverMisread(t *testing.T) {
 	}
 }
 
+func TestLateSyncAfterAFailedWriteKeepsTheJournalReadable(t *testing.T) {
+	dir := t.TempDir()
+	j := recoverState(dir, []string{"n1"}).journal
+	defer j.head.Close()
+	defer j.segment.Close()
+	j.size = -1 // a write at this offset fails, while a sync still succeeds
+	if j.append([]byte("{}")) == nil {
+		t.Fatal("the write has succeeded")
+	}
+	j.flushLate()
+	if _, _, _, err := readJournal(dir); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestStateSurvivesRestarts(t *testing.T) {
 	dir, members := t.TempDir(), []string{"n1", "n2"}
 	restart := func(s *state) *state {
