@@ -16,7 +16,7 @@ func damages(h histories.History) string {
 	var parts []string
 	for _, node := range slices.SortedFunc(maps.Keys(accounts), natural) {
 		a := accounts[node]
-		part := clip(node, 60) + " had " + plural(a.Damages, "file") + " corrupted"
+		part := clip(node, 60) + " had " + plural(len(a.Cases), "file") + " corrupted"
 		if a.Restored > 0 {
 			part += ", refused to start with " + number(a.Restored) + " and got its undamaged files back"
 		}

@@ -71,11 +71,17 @@ type Refusal struct {
 
 // An Account has the damage to one node in a run.
 type Account struct {
-	Damages  int
-	Restored int  // refusals after which the node got its files back
-	Down     bool // the node stays down
-	// spans has, for each damage, the index of its record and that of the restore or erasure, or histories.Never.
-	spans [][2]int
+	Restored int    // refusals after which the node got its files back
+	Down     bool   // the node stays down
+	Cases    []Case // one for each damage, in the order of the history
+}
+
+// A Case is one corruption of a node, and the node's reaction to it.
+type Case struct {
+	Shape   string
+	Index   int  // of the record of the damage
+	Undone  int  // index of the record of the restore or erasure, or histories.Never
+	Refused bool // the node refused to run before its next corruption
 }
 
 // Accounts has an Account for each node that was ever damaged.
@@ -92,18 +98,21 @@ func Read(h histories.History) (all Accounts) {
 		a, known := all[node]
 		switch {
 		case f == DamageRecord:
-			a.Damages, a.spans = a.Damages+1, append(a.spans, [2]int{i, histories.Never})
+			d, _ := histories.Decode[Damage](h.At(i))
+			a.Cases = append(a.Cases, Case{Shape: d.Shape, Index: i, Undone: histories.Never})
 		case !known:
 			continue
 		case f == ErasureRecord:
 			a.Down = false
-			for j := range a.spans {
-				a.spans[j][1] = min(a.spans[j][1], i)
+			for j := range a.Cases {
+				a.Cases[j].Undone = min(a.Cases[j].Undone, i)
 			}
 		default:
 			r, _ := histories.Decode[Refusal](h.At(i))
+			latest := &a.Cases[len(a.Cases)-1]
+			latest.Refused = true
 			if a.Down = !r.Restored; r.Restored {
-				a.Restored, a.spans[len(a.spans)-1][1] = a.Restored+1, i
+				a.Restored, latest.Undone = a.Restored+1, i
 			}
 		}
 		if all == nil {
@@ -117,7 +126,18 @@ func Read(h histories.History) (all Accounts) {
 // Damaged reports whether the node had some damage at op i that no restore or erasure had undone. The
 // node may then end or decline requests, however old the damage is, since it may read the file at any time.
 func (all Accounts) Damaged(node string, i int) bool {
-	return slices.ContainsFunc(all[node].spans, func(span [2]int) bool { return span[0] < i && i < span[1] })
+	return slices.ContainsFunc(all[node].Cases, func(c Case) bool { return c.Index < i && i < c.Undone })
+}
+
+// ToleratedFlip reports whether some node had a bit flipped, and did not refuse to run. The node
+// may lack a checksum. It may also have repaired the file, or never have read the bit.
+func (all Accounts) ToleratedFlip() bool {
+	for _, a := range all {
+		if slices.ContainsFunc(a.Cases, func(c Case) bool { return c.Shape == Flip && !c.Refused }) {
+			return true
+		}
+	}
+	return false
 }
 
 // Literal returns the pattern that matches only the file with that path.

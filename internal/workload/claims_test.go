@@ -87,7 +87,7 @@ var witnesses = map[Defect][]witness{
 	TornFiles:        {{"set", "add:n1:x +kill:at-write -kill"}},
 	IgnoredDiskError: {{"set", "+bad-disk add:n1:x? -bad-disk:affected n1=crash read:n1:x"}},
 	WallClockLeases:  {{"set", "n1=leader +clock +cut add:n2:x read:n1:x?"}, {"lock", "+clock acquire:n1:x!held"}},
-	UnnoticedDamage:  {{"set", "add:n1:x +corrupt n1=corrupted read:n1:x"}, {"set", "+corrupt n1=corrupted n1=refused"}},
+	UnnoticedDamage:  {{"set", "add:n1:x +corrupt n1=truncate read:n1:x"}, {"set", "+corrupt n1=flip n1=refused"}},
 	BadMembership:    {{"set", "+leave add:n2:x"}},
 	BadMaintenance:   {{"set", "+compact add:n2:x"}},
 }
@@ -207,6 +207,9 @@ func TestNearMisses(t *testing.T) {
 		{LossyFailover, "set", "n1=leader add:n1:x +kill n1=crash -kill n1=leader read:n1:x n2=leader", false},
 		{LossyFailover, "set", "n2=leader add:n2:x +kill n3=leader read:n3:x", false},
 		{IgnoredDiskError, "set", "+slow-disk add:n1:x -slow-disk:affected n1=crash read:n1:x", false},
+		{UnnoticedDamage, "set", "add:n1:x +corrupt n1=truncate n1=refused read:n1:x", false},
+		{UnnoticedDamage, "set", "add:n1:x +corrupt n1=flip n1=erased read:n1:x", false},
+		{UnnoticedDamage, "set", "+corrupt n1=flip -corrupt +corrupt n1=truncate n1=refused", false},
 		{WallClockLeases, "set", "+clock -clock +cut add:n2:x read:n1:x?", false},
 		{lossyResumption, "watch", `watch:n1:x watch:n1:x!compacted watch:n1:x:[{"revision":1}]`, false},
 		{foreignReleases, "lock", "acquire:n1:x:2 release:n1:x:2 release:n2:x:1!not-holder", false},

@@ -139,24 +139,23 @@ func (e *evidence) ignoredDiskError() (bool, string) {
 	return e.bySymptom(lostWrites, "--nemesis disk,power", func() bool { return slices.ContainsFunc(e.verified(nemesis.Disk), exposes) })
 }
 
-// unnoticedDamage needs a damaged node that either refused to run, or was asked for earlier writes.
+// unnoticedDamage needs a node that refused to run with a flipped bit, or that kept some damage and was asked for earlier writes.
+// The refusal of other shapes says little, since even a parser without checksums rejects most of them.
 func (e *evidence) unnoticedDamage() (bool, string) {
+	accounts := corruption.Read(e.h)
 	exposes := func(f fault) bool {
 		return slices.ContainsFunc(f.spec.Targets, func(node string) bool {
-			damage := e.nextRecord(node, corruption.DamageRecord, f.Inject)
-			refused := e.nextRecord(node, corruption.RefusalRecord, damage) < e.h.Len()
-			return damage < f.Over && (refused || e.readBack(e.written(0, damage, histories.OK), damage, damage, []string{node}))
+			return slices.ContainsFunc(accounts[node].Cases, func(c corruption.Case) bool {
+				switch {
+				case c.Index < f.Inject || c.Index >= f.Over:
+					return false
+				case c.Refused:
+					return c.Shape == corruption.Flip
+				}
+				return c.Undone == histories.Never && e.readBack(e.written(0, c.Index, histories.OK), c.Index, c.Index, []string{node})
+			})
 		})
 	}
-	return e.bySymptom(lostWrites, "--nemesis corrupt "+e.aim(), func() bool { return slices.ContainsFunc(e.verified(nemesis.Corrupt), exposes) })
-}
-
-// nextRecord returns the index of the first record f of a node from an index on, or the length of the history.
-func (e *evidence) nextRecord(node, f string, from int) int {
-	for i, p := from, histories.Named(node); i < e.h.Len(); i++ {
-		if e.h.Process(i) == p && e.h.F(i) == f {
-			return i
-		}
-	}
-	return e.h.Len()
+	advice := longer + " with --nemesis corrupt " + e.aim() // the first flip may be the fourth corruption
+	return e.bySymptom(lostWrites, advice, func() bool { return slices.ContainsFunc(e.verified(nemesis.Corrupt), exposes) })
 }

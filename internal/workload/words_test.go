@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -46,6 +47,7 @@ var testEvidence = map[string]nemesis.Evidence{
 //
 //	+cut -cut +kill:unseen   the injection or cure of one of testFaults, with one of testEvidence
 //	n1=leader n1=crash       a record of a node
+//	n1=flip n1=truncate      the record of a corruption with that shape
 //	wait                     two seconds pass
 //	write:n2:x add:n1:x:5    a successful operation with its node, key and value
 //	txn:n1:r1,a2             a transaction, see txnValue
@@ -64,6 +66,9 @@ func told(t *testing.T, words string) histories.History {
 			op := histories.Op{Time: now, Process: histories.Named(node), Type: histories.Info, F: record, Value: []byte("{}")}
 			if record == "leader" || record == "follower" {
 				op.F, op.Value = histories.SeenRoleRecord, histories.Encode(histories.Role{Role: record})
+			}
+			if record == corruption.Flip || record == corruption.Truncate {
+				op.F, op.Value = corruption.DamageRecord, histories.Encode(corruption.Damage{Shape: record})
 			}
 			ops = append(ops, op)
 		default:
