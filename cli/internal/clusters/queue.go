@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/faultkind"
 	"github.com/torture-harness/torture/internal/loadend"
 	"github.com/torture-harness/torture/internal/reach"
@@ -22,7 +23,7 @@ import (
 // Every second seed is a survey, as long as some fault has not run at some role. The other seeds give each
 // lead one run, and then its share of the runs. A lead loses some of that share if its runs tend to show a
 // defect that the hunt knows already. Among the seeds of a lead, a Queue prefers untried pairs of a fault and a situation,
-// and settings that give the lead the snapshots that it needs.
+// and settings that give the lead the snapshots that it needs. A sign of a missing checksum advances the lead for that defect.
 //
 // The seeds of a plan without leads come in their order.
 type Queue struct {
@@ -38,6 +39,8 @@ type Queue struct {
 	failsOver bool // some run suggests that the leader can change
 	// These are set once a run has waited for a new leader, and once one has waited as long as a lease may last.
 	awaitedElection, awaitedLease bool
+
+	toleratedFlip bool // in some run, a node did not refuse a file with a flipped bit
 
 	exposed map[workload.Defect]bool // by any run so far
 	reached reach.Counts             // by all runs so far
@@ -116,9 +119,12 @@ func (q *Queue) dueSurvey(surveys []*lane) (due *lane) {
 	return due
 }
 
-// due returns the lane with the earliest turn. The order of the seeds decides between equal turns, so hunts from
+// due returns an urgent lane, or else the lane with the earliest turn. The order of the seeds decides between equal turns, so hunts from
 // different seeds begin with different leads.
 func (q *Queue) due(lanes []*lane) (due *lane) {
+	if i := slices.IndexFunc(lanes, q.isUrgent); i >= 0 {
+		return lanes[i]
+	}
 	earliest := math.Inf(1)
 	for _, l := range byPosition(lanes) {
 		if l.turn(1) >= earliest { // no draw of its seeds is needed
@@ -133,6 +139,16 @@ func (q *Queue) due(lanes []*lane) (due *lane) {
 		}
 	}
 	return due
+}
+
+// urgentTries is the number of runs after which a lane is no longer urgent. A run has time for about three flips,
+// and most flips change no value that a client reads. So only about every second run reveals a missing checksum.
+const urgentTries = 6
+
+// isUrgent reports whether l aims at a missing checksum that earlier runs have suggested, but not yet shown.
+// A system that refuses each flipped bit loses no time to such runs.
+func (q *Queue) isUrgent(l *lane) bool {
+	return l.lead.defect == workload.UnnoticedDamage && q.toleratedFlip && !q.harmful[nemesis.Corrupt] && l.tries < urgentTries
 }
 
 // byPosition sorts lanes by their next seeds, and returns them.
@@ -209,6 +225,7 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 	f.faults = slices.DeleteFunc(f.faults, func(kind feature) bool { return !ran[hunts.Fault{Kind: kind.value}] })
 	q.end(f, s)
 	q.snapshots.add(f, o.Reached)
+	q.toleratedFlip = q.toleratedFlip || corruption.Read(o.History).ToleratedFlip()
 
 	q.failsOver = q.failsOver || showsFailover(o, c.Nodes, c.Roles)
 	mayDepose := slices.ContainsFunc(f.faults, func(kind feature) bool { return faultkind.Of(kind.value).Disables() })

@@ -10,8 +10,10 @@ import (
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/corruption"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -25,6 +27,7 @@ type model struct {
 	known     bool                      // --known lists that loss
 	writers   []string
 	snapshots func(store.Manifest) int // returns how many the run takes
+	damage    []histories.Op           // the records of each run with corruptions
 }
 
 // hunt returns the first runs of q. The faults of a survey strike each node, and all others only the first one.
@@ -48,9 +51,12 @@ func (w model) hunt(t *testing.T, q *Queue, runs int) (all []store.Manifest) {
 				ops = append(ops, injection(kind, node, kind != w.unseen)...)
 			}
 		}
+		if slices.Contains(m.Nemesis, "corrupt") {
+			ops = append(ops, w.damage...)
+		}
 		s := hunt.Seed{Seed: m.Seed, Verdict: checker.Valid}
 		if w.fails != nil && w.fails(m) {
-			s.Verdict, s.Known, s.Symptoms = checker.Invalid, w.known, []hunt.Symptom{{Anomaly: "lost"}}
+			s.Verdict, s.Known, s.Symptoms = checker.Invalid, w.known, []hunt.Symptom{{Anomaly: "lost", Faults: m.Nemesis}}
 		}
 		o := &conduct.Outcome{Manifest: m, History: historyOf(t, ops), Exposed: []string{string(l.defect)}}
 		if w.snapshots != nil {
@@ -144,6 +150,30 @@ func TestFaultWithoutEffectIsReportedAndGivenUp(t *testing.T) {
 	})
 	if never := q.Coverage().NeverRanText(); never != "reorder" || surveys != leadTries {
 		t.Errorf("%q never ran, after %d surveys with it", never, surveys)
+	}
+}
+
+func TestToleratedFlipBringsMoreCorruptions(t *testing.T) {
+	record := func(f string, value any) histories.Op {
+		return histories.Op{Process: histories.Named("n1"), Type: histories.Info, F: f, Value: histories.Encode(value)}
+	}
+	flip := record(corruption.DamageRecord, corruption.Damage{Shape: corruption.Flip})
+	truncation := record(corruption.DamageRecord, corruption.Damage{Shape: corruption.Truncate})
+	refusal := record(corruption.RefusalRecord, corruption.Refusal{Restored: true})
+	p, _ := planOf(t, store.Manifest{Nemesis: []string{"kill", "partition", "power", "corrupt"}})
+	for name, c := range map[string]struct {
+		model
+		want int
+	}{
+		"tolerated flip": {model{damage: []histories.Op{flip, truncation, refusal}}, urgentTries},
+		"refused flip":   {model{damage: []histories.Op{flip, refusal, truncation}}, 1},
+		"defect found":   {model{damage: []histories.Op{flip}, fails: func(store.Manifest) bool { return true }}, 1},
+	} {
+		q := NewQueue(p, shareFrom(0))
+		aimed := func(m store.Manifest) bool { return q.laneOf(m.Seed).lead.defect == workload.UnnoticedDamage }
+		if got := count(c.hunt(t, q, len(p.leads)), aimed); got != c.want {
+			t.Errorf("%s: %d runs aim at corruption, want %d", name, got, c.want)
+		}
 	}
 }
 
