@@ -257,7 +257,7 @@ func (t text) anomalies(lines int) {
 		counts := kindCounts(r, r.Anomalies)
 		fmt.Fprintf(t, "%s anomalies: %s\n", number(n), plain(strings.Join(counts, ", ")))
 		if len(counts) > kindsExplained && !t.in.ofFile() {
-			fmt.Fprintln(t, "the help topic anomalies explains each of these kinds")
+			fmt.Fprintln(t, "the help topic anomalies explains the built-in kinds")
 		}
 	}
 	t.ruledOut()

@@ -56,6 +56,6 @@ func requestsDuring(h histories.History, v timeline.Fault) (invocations []int) {
 // describe returns a phrase about the faults, which have that kind. It avoids the word "outage", since
 // a service may answer every request under a fault such as delay.
 func (t outageTally) describe(kind string) string {
-	return fmt.Sprintf("whether clients are served after %s faults on %s: %s ran during these faults, and %s succeeded after the last one",
+	return fmt.Sprintf("%s faults on %s: %s ran during these faults, and %s succeeded after the last one",
 		kind, plural.List(t.services, "and"), plural.Count(t.requests, "request"), plural.Count(t.successes, "request"))
 }

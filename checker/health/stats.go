@@ -243,7 +243,7 @@ func (s *stats) faults(h histories.History) {
 		injected, outages := len(faults), s.outages(h, faults)
 		cameBack := outages.requests > 0 && outages.successes >= max(1, s.o.MinOps)
 		if cameBack {
-			s.Looked(outages.describe(kind))
+			s.Looked("whether clients are served after " + outages.describe(kind))
 			during = max(during, outages.successes)
 		}
 		if uncured > 0 {

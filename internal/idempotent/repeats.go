@@ -23,7 +23,7 @@ const (
 // LongAfter is the least time from a success to a repeat of the kind MuchLater.
 const LongAfter = 5 * time.Second
 
-// String returns a phrase that follows the words "retries that are sent".
+// String returns a phrase that follows the words "requests that are sent again".
 func (k RepeatKind) String() string {
 	return [...]string{"after a success", "during another attempt", "after an unknown outcome", "to another node", "long after the first attempt"}[k]
 }

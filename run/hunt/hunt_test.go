@@ -128,7 +128,7 @@ func TestAgain(t *testing.T) {
 	})
 	tally, err := h.Run(t.Context())
 	_, seeds, _ := strings.Cut(tally.String(), "\n")
-	if want := `invalid seeds are listed below with the kinds of anomalies in their runs; the help topic anomalies explains each kind
+	if want := `invalid seeds are listed below with the kinds of anomalies in their runs; the help topic anomalies explains the built-in kinds
   invalid: seed 4: lost
     again 4
   failed: seed 7: torn

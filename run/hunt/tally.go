@@ -264,7 +264,7 @@ func (t *Tally) String() string {
 	}
 	const most = 20
 	if len(t.Found) > 0 {
-		b.WriteString("\ninvalid seeds are listed below with the kinds of anomalies in their runs; the help topic anomalies explains each kind")
+		b.WriteString("\ninvalid seeds are listed below with the kinds of anomalies in their runs; the help topic anomalies explains the built-in kinds")
 	}
 	for _, f := range t.Found[:min(len(t.Found), most)] {
 		fmt.Fprintf(&b, "\n  invalid: seed %d: %s", f.Seed, strings.Join(f.Kinds, ", "))

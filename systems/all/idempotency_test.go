@@ -276,8 +276,8 @@ func TestResultNamesTheRepeatsAndTheDownstream(t *testing.T) {
 	const delivery = "whether each applied request reaches the downstream service exactly once"
 	s := applicationSubject(1)
 	o := s.run(t, behaviour{})
-	if !slices.Contains(o.Checked, "idempotency of retries that are sent after a success, during another attempt, to another node or long after the first attempt") || !slices.Contains(o.Checked, delivery) ||
-		!slices.Contains(o.Unchecked, "idempotency of retries that are sent after an unknown outcome: the history has no such retry with a reply") {
+	if !slices.Contains(o.Checked, "idempotency of requests that are sent again after a success, during another attempt, to another node or long after the first attempt") || !slices.Contains(o.Checked, delivery) ||
+		!slices.Contains(o.Unchecked, "idempotency of requests that are sent again after an unknown outcome: the history has no such repeat with a reply") {
 		t.Errorf("checked %q, skipped %q", o.Checked, o.Unchecked)
 	}
 	s.Variants = []string{variant.None}

@@ -147,10 +147,10 @@ func describe(f *checker.Findings, h histories.History, log idempotent.Log) {
 		f.Vacuous(fmt.Sprintf("the service answered no repeat of a request that may have taken effect, so no second effect could show. "+
 			"Try a longer --time-limit. If the service refuses repeats, make the client fail them with the error %s", idempotent.KeyInUse))
 	default:
-		f.Looked("idempotency of retries that are sent " + plural.List(occurred, "or"))
+		f.Looked("idempotency of requests that are sent again " + plural.List(occurred, "or"))
 	}
 	if absent != nil {
-		f.Skipped("idempotency of retries that are sent " + plural.List(absent, "or") + ": the history has no such retry with a reply")
+		f.Skipped("idempotency of requests that are sent again " + plural.List(absent, "or") + ": the history has no such repeat with a reply")
 	}
 	if log.AsksDownstream {
 		f.Looked("whether each applied request reaches the downstream service exactly once")
