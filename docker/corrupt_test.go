@@ -2,10 +2,12 @@ package docker
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -97,6 +99,17 @@ func TestCorrupt(t *testing.T) {
 		lines := bytes.Split(bytes.TrimSpace(log), []byte("\n"))
 		if !bytes.Contains(log, []byte(logmark.DamagedFile)) || logmark.Excused(lines[0]) || logmark.Excused(lines[len(lines)-1]) {
 			t.Errorf("want excuses for the starts with the damaged file alone:\n%s", log)
+		}
+	})
+	// An interrupt ends a run by Heal, without the cure that would restore the files.
+	t.Run("healed", func(t *testing.T) {
+		d := start(t, cluster(t, "-damaged hang"))
+		d.do("n1", "add", 1)
+		d.inject(flipOf("n1", 0, 0))
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		if err := d.w.Heal(ctx); err != nil {
+			t.Errorf("a damaged node need not answer: %v", err)
 		}
 	})
 	t.Run("hangs", func(t *testing.T) {

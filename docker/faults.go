@@ -170,7 +170,7 @@ func (w *World) latency(op histories.Op, f nemesis.Fault) histories.Duration {
 }
 
 // Heal ends all active faults at once. It returns an error if a node does not answer
-// afterwards.
+// afterwards. A node with a corrupted file need not answer, since it may refuse to run.
 func (w *World) Heal(ctx context.Context) error {
 	w.mu.Lock()
 	w.faults.Active = nil
@@ -181,7 +181,7 @@ func (w *World) Heal(ctx context.Context) error {
 		if err := errors.Join(w.network.obey(ctx, m), w.connections.obey(ctx, m)); err != nil {
 			return err
 		}
-		if err := w.settle(ctx, m); err != nil || m.State() != cluster.Running {
+		if err := w.settle(ctx, m); err != nil || m.State() != cluster.Running || w.corrupt.damaged(m) {
 			return err
 		}
 		return m.Healthy(ctx)
