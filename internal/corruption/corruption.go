@@ -81,7 +81,7 @@ type Case struct {
 	Shape   string
 	Index   int  // of the record of the damage
 	Undone  int  // index of the record of the restore or erasure, or histories.Never
-	Refused bool // the node refused to run before its next corruption
+	Refused bool // the node refused to run before its next corruption, possibly because of earlier damage
 }
 
 // Accounts has an Account for each node that was ever damaged.

@@ -209,6 +209,7 @@ func TestNearMisses(t *testing.T) {
 		{IgnoredDiskError, "set", "+slow-disk add:n1:x -slow-disk:affected n1=crash read:n1:x", false},
 		{UnnoticedDamage, "set", "add:n1:x +corrupt n1=truncate n1=refused read:n1:x", false},
 		{UnnoticedDamage, "set", "add:n1:x +corrupt n1=flip n1=erased read:n1:x", false},
+		{UnnoticedDamage, "set", "add:n1:x +corrupt n1=flip read:n1:x n1=erased", true},
 		{UnnoticedDamage, "set", "+corrupt n1=flip -corrupt +corrupt n1=truncate n1=refused", false},
 		{WallClockLeases, "set", "+clock -clock +cut add:n2:x read:n1:x?", false},
 		{lossyResumption, "watch", `watch:n1:x watch:n1:x!compacted watch:n1:x:[{"revision":1}]`, false},

@@ -92,7 +92,7 @@ func (e *evidence) lossyFailover() (bool, string) {
 // recentReadBack reports whether a write of the last second before an outage was read after it.
 func (e *evidence) recentReadBack(outage fault) bool {
 	recent := e.written(e.shifted(outage.Inject, -time.Second), outage.InForce, histories.OK)
-	return e.readBack(recent, outage.InForce, outage.InForce, e.Nodes)
+	return e.readBack(recent, outage.InForce, outage.InForce, histories.Never, e.Nodes)
 }
 
 // written returns the keys that the ops of a type write, in a range of indices. An invocation must have arrived.
@@ -107,9 +107,9 @@ func (e *evidence) written(from, to int, typ histories.Type) keySet {
 }
 
 // readBack reports whether one of keys was read at one of nodes, by an operation that began after
-// the index loss. A key that is overwritten from the index since on no longer counts, and is deleted.
-func (e *evidence) readBack(keys keySet, since, loss int, nodes []string) bool {
-	for i := range e.ops(since, e.h.Len(), histories.OK) {
+// the index loss and ended before the index until. A key that is overwritten from the index since on no longer counts, and is deleted.
+func (e *evidence) readBack(keys keySet, since, loss, until int, nodes []string) bool {
+	for i := range e.ops(since, min(until, e.h.Len()), histories.OK) {
 		switch a := e.accessAt(i); {
 		case len(keys) == 0:
 			return false
@@ -133,13 +133,13 @@ func (e *evidence) ignoredDiskError() (bool, string) {
 		return failedCalls && slices.ContainsFunc(f.spec.Targets, func(node string) bool {
 			crash := lives.Next(node, f.InForce)
 			end := min(f.Cure, crash)
-			return crash < e.h.Len() && e.readBack(e.written(f.InForce, end, histories.Invoke), end, crash, []string{node})
+			return crash < e.h.Len() && e.readBack(e.written(f.InForce, end, histories.Invoke), end, crash, histories.Never, []string{node})
 		})
 	}
 	return e.bySymptom(lostWrites, "--nemesis disk,power", func() bool { return slices.ContainsFunc(e.verified(nemesis.Disk), exposes) })
 }
 
-// unnoticedDamage needs a node that refused to run with a flipped bit, or that kept some damage and was asked for earlier writes.
+// unnoticedDamage needs a node that refused to run with a flipped bit, or that was asked for earlier writes while it was damaged.
 // The refusal of other shapes says little, since even a parser without checksums rejects most of them.
 func (e *evidence) unnoticedDamage() (bool, string) {
 	accounts := corruption.Read(e.h)
@@ -149,13 +149,13 @@ func (e *evidence) unnoticedDamage() (bool, string) {
 				switch {
 				case c.Index < f.Inject || c.Index >= f.Over:
 					return false
-				case c.Refused:
-					return c.Shape == corruption.Flip
+				case c.Refused && c.Shape == corruption.Flip:
+					return true
 				}
-				return c.Undone == histories.Never && e.readBack(e.written(0, c.Index, histories.OK), c.Index, c.Index, []string{node})
+				return e.readBack(e.written(0, c.Index, histories.OK), c.Index, c.Index, c.Undone, []string{node})
 			})
 		})
 	}
-	advice := longer + " with --nemesis corrupt " + e.aim() // the first flip may be the fourth corruption
+	advice := longer + " with --nemesis corrupt " + e.aim() // the shapes take turns, so a short run may have no flip
 	return e.bySymptom(lostWrites, advice, func() bool { return slices.ContainsFunc(e.verified(nemesis.Corrupt), exposes) })
 }

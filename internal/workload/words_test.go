@@ -64,10 +64,12 @@ func told(t *testing.T, words string) histories.History {
 			now = now.Add(2 * time.Second)
 		case isRecord:
 			op := histories.Op{Time: now, Process: histories.Named(node), Type: histories.Info, F: record, Value: []byte("{}")}
-			if record == "leader" || record == "follower" {
+			switch record {
+			case "leader", "follower":
 				op.F, op.Value = histories.SeenRoleRecord, histories.Encode(histories.Role{Role: record})
-			}
-			if record == corruption.Flip || record == corruption.Truncate {
+			case corruption.RefusalRecord:
+				op.Value = histories.Encode(corruption.Refusal{Restored: true})
+			case corruption.Flip, corruption.Truncate:
 				op.F, op.Value = corruption.DamageRecord, histories.Encode(corruption.Damage{Shape: record})
 			}
 			ops = append(ops, op)
