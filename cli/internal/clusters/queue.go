@@ -23,7 +23,7 @@ import (
 // Every second seed is a survey, as long as some fault has not run at some role. The other seeds give each
 // lead one run, and then its share of the runs. A lead loses some of that share if its runs tend to show a
 // defect that the hunt knows already. Among the seeds of a lead, a Queue prefers untried pairs of a fault and a situation,
-// and settings that give the lead the snapshots that it needs. A sign of a missing checksum advances the lead for that defect.
+// and settings that give the lead the snapshots that it needs. A sign of a missing checksum gives priority to the lead for that defect.
 //
 // The seeds of a plan without leads come in their order.
 type Queue struct {
@@ -141,12 +141,12 @@ func (q *Queue) due(lanes []*lane) (due *lane) {
 	return due
 }
 
-// urgentTries is the number of runs after which a lane is no longer urgent. A run has time for about three flips,
-// and most flips change no value that a client reads. So only about every second run reveals a missing checksum.
+// urgentTries is the number of runs after which a lane is no longer urgent. A run has time for only a few flips,
+// and most flips change no value that a client reads. In the test store vault, every second run reveals the missing checksum.
 const urgentTries = 6
 
-// isUrgent reports whether l aims at a missing checksum that earlier runs have suggested, but not yet shown.
-// A system that refuses each flipped bit loses no time to such runs.
+// isUrgent reports whether l aims at a missing checksum that earlier runs have suggested. The urgency ends once an anomaly
+// has followed a corruption, since that find may be the defect. A correct system that repairs or ignores a flipped bit gets these runs too.
 func (q *Queue) isUrgent(l *lane) bool {
 	return l.lead.defect == workload.UnnoticedDamage && q.toleratedFlip && !q.harmful[nemesis.Corrupt] && l.tries < urgentTries
 }

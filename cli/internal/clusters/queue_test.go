@@ -165,9 +165,10 @@ func TestToleratedFlipBringsMoreCorruptions(t *testing.T) {
 		model
 		want int
 	}{
-		"tolerated flip": {model{damage: []histories.Op{flip, truncation, refusal}}, urgentTries},
-		"refused flip":   {model{damage: []histories.Op{flip, refusal, truncation}}, 1},
-		"defect found":   {model{damage: []histories.Op{flip}, fails: func(store.Manifest) bool { return true }}, 1},
+		"tolerated flip":     {model{damage: []histories.Op{flip, truncation, refusal}}, urgentTries},
+		"refused flip":       {model{damage: []histories.Op{flip, refusal, truncation}}, 1},
+		"other defect found": {model{damage: []histories.Op{flip}, fails: func(m store.Manifest) bool { return !slices.Contains(m.Nemesis, "corrupt") }}, urgentTries},
+		"defect found":       {model{damage: []histories.Op{flip}, fails: func(store.Manifest) bool { return true }}, 1},
 	} {
 		q := NewQueue(p, shareFrom(0))
 		aimed := func(m store.Manifest) bool { return q.laneOf(m.Seed).lead.defect == workload.UnnoticedDamage }
