@@ -43,7 +43,7 @@ func (s supervisor) ExplainExit(ctx context.Context, m *cluster.Member, e cluste
 			kind = histories.CrashSupervised
 		}
 	}
-	if c, err := engine.InspectContainer(ctx, w.cluster.Engine, m.NodeID); err == nil && c.State.OOMKilled {
+	if engine.OOMKilled(ctx, w.cluster.Engine, m.NodeID) {
 		kind = histories.CrashOOM
 	} else if kind != histories.CrashExternal && w.disk.excuses(ctx, m, e.Life) {
 		kind = diskfault.Exit
