@@ -69,7 +69,9 @@ func TestHuntsFindDefects(t *testing.T) {
 		defect string
 		causes string // the kinds of faults that can reveal the defect
 	}{
-		{s, "local-reads", "partition"}, {s, "no-reconnect", "partition pause"},
+		{s, "local-reads", "partition"},
+		// A node gives a peer up after one timeout, which a slow or lossy link causes too.
+		{s, "no-reconnect", "partition pause bandwidth loss"},
 		// A write first reads from a quorum. So its node must lose the quorum just then, by a cut or a crash of its last peer.
 		{s, "early-ack", "partition kill power"},
 		{s, "stale-lock", "kill power"}, {s, "no-sync", "power"}, {s, "no-disk", restarts},
