@@ -7,6 +7,8 @@ import (
 	"github.com/docker/docker/api/types/events"
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/client"
+
+	"github.com/torture-harness/torture/host/wire"
 )
 
 // oomEventWait limits the wait for an OOM event that follows the exit. On a busy machine, such an event is about 0.1 s late.
@@ -18,13 +20,12 @@ const oomEventWait = time.Second
 // The engine may learn of the exit before its cause, and then leaves State.OOMKilled false. So if SIGKILL has
 // ended a container with a memory limit, OOMKilled also waits briefly for the engine's OOM event.
 func OOMKilled(ctx context.Context, cli *client.Client, id string) bool {
-	const killed = 128 + 9
 	c, err := InspectContainer(ctx, cli, id)
 	if err != nil {
 		return false
 	}
 	hasLimit := c.HostConfig != nil && c.HostConfig.Memory > 0
-	if c.State.OOMKilled || c.State.ExitCode != killed || !hasLimit {
+	if c.State.OOMKilled || c.State.ExitCode != wire.ExitKilled || !hasLimit {
 		return c.State.OOMKilled
 	}
 	ctx, cancel := context.WithTimeout(ctx, oomEventWait)

@@ -24,6 +24,9 @@ func TestOOMKilled(t *testing.T) {
 					c.code, c.flagged, c.limit)
 				return
 			}
+			if got, want := r.FormValue("filters"), `{"container":{"node":true},"event":{"oom":true}}`; got != want {
+				t.Errorf("%s: the events are filtered by %s, want %s", name, got, want)
+			}
 			if c.event && r.FormValue("since") == "7.000000000" {
 				fmt.Fprintln(w, `{"Action":"oom"}`)
 			}
