@@ -63,23 +63,44 @@ func (s strangers) hunt(t *testing.T, file string, flags ...string) (clitest.Res
 func TestHuntsFindDefects(t *testing.T) {
 	v := nightlyVaults(t)
 	s := strangersBeside(t, v)
-	const restarts = "kill power stop"
+	// Faults are grouped by their effect, since a hunt may produce that effect with any of them.
+	const (
+		timeouts     = "partition pause bandwidth loss" // a request to a peer times out
+		restarts     = "kill power stop"
+		noQuorum     = timeouts + " " + restarts
+		lostUnsynced = "power disk"      // a failed sync drops unsynced data, as a power loss does
+		interrupted  = "kill power disk" // a node exits after a failed disk call, in the middle of an update
+	)
+	const (
+		wrongRead = "stale-read nonlinearizable"
+		refusal   = "unplanned-crash" // a node refuses to start
+		dataLoss  = wrongRead + " replica-divergence " + refusal
+	)
 	for _, c := range []struct {
-		store  strangers
-		defect string
-		causes string // the kinds of faults that can reveal the defect
+		store     strangers
+		defect    string
+		causes    string // the kinds of faults that can reveal the defect
+		anomalies string // the kinds of anomalies by which it shows; "": any
 	}{
-		{s, "local-reads", "partition"},
-		// A node gives a peer up after one timeout, which a slow or lossy link causes too.
-		{s, "no-reconnect", "partition pause bandwidth loss"},
-		// A write first reads from a quorum. So its node must lose the quorum just then, by a cut or a crash of its last peer.
-		{s, "early-ack", "partition kill power"},
-		{s, "stale-lock", "kill power"}, {s, "no-sync", "power"}, {s, "no-disk", restarts},
-		{v.strangers, "rename-before-sync", "power"}, {v.strangers, "no-directory-sync", "power"}, {v.strangers, "answer-before-sync", "power"},
-		{v.strangers, "unlink-before-snapshot", "kill power disk"}, {v.strangers, "snapshot-in-place", "kill power disk"},
-		{v.strangers, "retried-sync", "disk"}, {v.strangers, "sync-timeout", "disk power"}, {v.strangers, "ignored-write-error", "disk"},
-		{v.strangers, "no-checksum", "corrupt"}, {v.strangers, "lease-by-time-of-day", "clock"},
-		{v.strangers, "removed-member-counts", "membership"}, {v.strangers, "compaction-drops-tail", "maintenance"},
+		{s, "local-reads", noQuorum, wrongRead},
+		{s, "early-ack", noQuorum, wrongRead},
+		{s, "no-reconnect", timeouts, "no-recovery"},
+		{s, "stale-lock", "kill power", refusal},
+		{s, "no-sync", "power", wrongRead},
+		{s, "no-disk", restarts, wrongRead},
+		{v.strangers, "rename-before-sync", lostUnsynced, refusal},
+		{v.strangers, "answer-before-sync", lostUnsynced, dataLoss},
+		{v.strangers, "sync-timeout", lostUnsynced, dataLoss},
+		{v.strangers, "no-directory-sync", "power", dataLoss},
+		{v.strangers, "unlink-before-snapshot", interrupted, refusal},
+		{v.strangers, "snapshot-in-place", interrupted, refusal},
+		{v.strangers, "retried-sync", "disk", dataLoss},
+		{v.strangers, "ignored-write-error", "disk", dataLoss},
+		{v.strangers, "lease-by-time-of-day", "clock", wrongRead},
+		// These defects damage the replicated log, with arbitrary consequences.
+		{v.strangers, "no-checksum", "corrupt", ""},
+		{v.strangers, "removed-member-counts", "membership", ""},
+		{v.strangers, "compaction-drops-tail", "maintenance", ""},
 	} {
 		v.part(t, c.defect, func(t *testing.T) {
 			file := s.file(t, c.defect)
@@ -89,8 +110,11 @@ func TestHuntsFindDefects(t *testing.T) {
 			d, r := c.store.hunt(t, file, "--for", "10m", "--no-shrink")
 			d.Want(t, clitest.ExitInvalid)
 			isCause := func(kind string) bool { return slices.Contains(strings.Fields(c.causes), kind) }
-			if !slices.ContainsFunc(r.Groups, func(g hunts.Group) bool { return slices.ContainsFunc(g.Faults, isCause) }) {
-				t.Errorf("want a find under one of %s: %+v", c.causes, r.Groups)
+			isDefect := func(g hunts.Group) bool {
+				return slices.ContainsFunc(g.Faults, isCause) && (c.anomalies == "" || slices.Contains(strings.Fields(c.anomalies), g.Anomaly))
+			}
+			if !slices.ContainsFunc(r.Groups, isDefect) {
+				t.Errorf("want a find with one of the faults %q, and of the anomalies %q: %+v", c.causes, c.anomalies, r.Groups)
 			}
 		})
 	}
