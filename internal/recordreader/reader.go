@@ -99,7 +99,8 @@ func newBuffer(t reflect.Type) *buffer {
 
 // Read returns a pointer to the record in op i, or nil if the op is a client's or has none of the
 // reader's kinds. The next Read may overwrite the struct. If a field is missing or malformed, the
-// error names it, and the record has the other fields.
+// error names it, and the record has the other fields. If the error is about a field with two values,
+// the record has the first one, which jsontext.Field returns too.
 func (r *Reader) Read(i int) (record.Record, error) {
 	name := r.h.F(i)
 	for _, b := range r.kinds {
@@ -180,8 +181,9 @@ func (r *Reader) fill(b *buffer, i int) (err error) {
 		if f := b.field(name); f != nil && (f.alias == "" || !jsontext.Null(text)) {
 			if f.text != nil && f.alias == "" && !f.unjudged && !bytes.Equal(f.text, text) {
 				err = r.wrong(i, f, "given once")
+			} else {
+				f.text = text
 			}
-			f.text = text
 		}
 		return true
 	})
