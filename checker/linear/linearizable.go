@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/explain"
-	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/reason"
@@ -115,8 +114,8 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		}
 		f.Stats["model"] = m.Name
 		m.queries.Weigh(f, h)
-		if m.isLock {
-			f.Vacuous(spread.StuckLock(h))
+		if m.stalled != nil {
+			f.Vacuous(m.stalled(h))
 		}
 		for kind, n := range truncated {
 			f.Omit(kind, n)

@@ -61,8 +61,9 @@ type Model[S comparable, C any] struct {
 	// queries are the calls without whose answers a history shows too little.
 	queries spread.Queries
 
-	// isLock means that the operations are acquire and release.
-	isLock bool
+	// stalled returns the reason for a vacuous verdict if the store has stopped working in a way
+	// that the model allows, and else "". It may be nil.
+	stalled func(histories.History) string
 
 	// withInit returns the model with another initial state, given as JSON.
 	withInit func(init json.RawMessage) (Model[S, C], error)

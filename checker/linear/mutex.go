@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
@@ -21,7 +22,7 @@ func mutexFrom(held bool) Model[bool, ObjectCall] {
 	return Model[bool, ObjectCall]{
 		Name:     "mutex",
 		Init:     held,
-		isLock:   true,
+		stalled:  spread.StuckLock,
 		Decode:   decodeObject("mutex", "acquire", "release"),
 		Step:     func(held bool, c ObjectCall) (bool, bool) { return !held, held == (c.f == "release") },
 		Describe: ObjectCall.String,
@@ -60,10 +61,10 @@ func Semaphore(permits int) Model[int64, ObjectCall] {
 func semaphoreFrom(taken, permits int64) Model[int64, ObjectCall] {
 	words := permitWords{"a permit", "none was free", "none was taken"}
 	return Model[int64, ObjectCall]{
-		Name:   "semaphore",
-		Init:   taken,
-		isLock: true,
-		Decode: decodeObject("semaphore", "acquire", "release"),
+		Name:    "semaphore",
+		Init:    taken,
+		stalled: spread.StuckLock,
+		Decode:  decodeObject("semaphore", "acquire", "release"),
 		Step: func(n int64, c ObjectCall) (int64, bool) {
 			if c.f == "acquire" {
 				return n + 1, n < permits

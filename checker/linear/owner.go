@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -45,9 +46,9 @@ const reentry = 1 << 32
 func ownedLock(name string, reentrant bool, init int) Model[int, ObjectCall] {
 	decode := decodeObject(name, "acquire", "release")
 	m := Model[int, ObjectCall]{
-		Name:   name,
-		Init:   init,
-		isLock: true,
+		Name:    name,
+		Init:    init,
+		stalled: spread.StuckLock,
 		Decode: func(c histories.Call) (ObjectCall, error) {
 			o, err := decode(c)
 			o.process = c.Invoke.Process
