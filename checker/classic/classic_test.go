@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness/witnesstest"
 	"github.com/torture-harness/torture/histories"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
@@ -26,6 +27,9 @@ type outcome struct {
 	unknown   bool
 	// A history is vacuous if all its objects are vacuous, or all unwritten, or one is unread.
 	vacuous, unwritten, unread bool
+	// It is also vacuous if a read returned an invented value, and the writes are too many for an excerpt.
+	invented bool
+	writes   int
 
 	key string // of the object
 	end int    // length of the history, where open calls complete
@@ -65,6 +69,7 @@ func (o *outcome) merge(other outcome) {
 	}
 	o.permitted, o.unknown, o.unread = other.permitted, o.unknown || other.unknown, o.unread || other.unread
 	o.vacuous, o.unwritten = o.vacuous && other.vacuous, o.unwritten && other.unwritten
+	o.invented, o.writes = o.invented || other.invented, o.writes+other.writes
 }
 
 func (o outcome) verdict() checker.Verdict {
@@ -76,7 +81,7 @@ func (o outcome) verdict() checker.Verdict {
 	switch {
 	case o.unknown:
 		return checker.Unknown
-	case o.vacuous || o.unwritten || o.unread:
+	case o.vacuous || o.unwritten || o.unread || o.invented && o.writes >= spread.Enough:
 		return checker.Vacuous
 	}
 	return checker.Valid

@@ -75,6 +75,9 @@ func TestSubkeysAgreesWithDefinition(t *testing.T) {
 		jepsen := r.IntN(3) == 0
 		return subject{Checker: SequentialSubkeys(), simulate: simulateSubkeys(jepsen), define: func(calls []histories.Call, o *outcome) {
 			o.stats = map[string]int{"all": 0, "some": 0, "none": 0}
+			for _, w := range where(calls, "write") {
+				o.writes += len(texts(w.Invoke.Value))
+			}
 			for _, read := range where(calls, "read", ok) {
 				entries := texts(read.Complete.Value)
 				if jepsen {
@@ -103,6 +106,11 @@ func TestSubkeysAgreesWithDefinition(t *testing.T) {
 							}
 						}
 					}
+				}
+				if jepsen { // a write names only the key
+					o.invented = o.invented || len(found) > 0 && len(found) == len(entries) && lacksWrite(calls, read, "0")
+				} else {
+					o.invented = o.invented || slices.ContainsFunc(found, func(v string) bool { return lacksWrite(calls, read, v) })
 				}
 				if proof != nil {
 					o.report("missing-predecessor", proof...)

@@ -1,6 +1,7 @@
 package classic
 
 import (
+	"bytes"
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
@@ -93,6 +94,34 @@ func TestCausalReverseAgreesWithDefinition(t *testing.T) {
 	})
 }
 
+// lacksWrite reports whether each write of v failed, or began after the read had ended.
+func lacksWrite(calls []histories.Call, read histories.Call, v string) bool {
+	return !slices.ContainsFunc(where(calls, "write", ok, info), func(w histories.Call) bool {
+		return w.Invoke.Index < read.Complete.Index && slices.Contains(texts(w.Invoke.Value), v)
+	})
+}
+
+// inventsRow reports whether a read returned a value that was neither written nor initial. The reads up
+// to the first one that returns a list may show initial values.
+func inventsRow(calls []histories.Call) bool {
+	initial, listed := map[string]bool{}, false
+	for _, read := range calls {
+		if read.Invoke.F == "write" || read.Complete.Type != ok {
+			continue
+		}
+		for _, v := range texts(read.Complete.Value) {
+			if !initial[v] && lacksWrite(calls, read, v) {
+				if listed {
+					return true
+				}
+				initial[v] = true
+			}
+		}
+		listed = listed || bytes.HasPrefix(read.Complete.Value, []byte("["))
+	}
+	return false
+}
+
 func TestDirtyReadsAgreesWithDefinition(t *testing.T) {
 	define := func(calls []histories.Call, o *outcome) {
 		reads, strong := where(calls, "read", ok), where(calls, "strong-read", ok)
@@ -134,6 +163,7 @@ func TestDirtyReadsAgreesWithDefinition(t *testing.T) {
 			}
 		}
 		o.unwritten = o.stats["values"] == 0
+		o.invented, o.writes = inventsRow(calls), len(where(calls, "write"))
 		o.stats["reads"], o.stats["strong-reads"] = len(reads), len(strong)
 	}
 	agree(t, append(declareDirtyReads().Kinds, "unknown"), func(*rand.Rand) subject {
