@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	_ "github.com/torture-harness/torture/checker/internal/checkertest" // defines the flag -rounds
 	"github.com/torture-harness/torture/histories"
 )
 

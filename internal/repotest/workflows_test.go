@@ -2,8 +2,10 @@ package repotest
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -64,6 +66,22 @@ func TestNightlyRunsTheDocumentedCommands(t *testing.T) {
 	for _, row := range rows {
 		if command := string(row[1]); !strings.Contains(string(nightly), "command: "+command+"\n") {
 			t.Errorf("nightly.yml does not run %s", command)
+		}
+	}
+}
+
+// The nightly job passes -rounds to the tests of all packages below checker. A test executable that
+// does not define the flag fails.
+func TestCheckerTestsDefineRounds(t *testing.T) {
+	inRoot(t)
+	const definer = module + "checker/internal/checkertest"
+	out, err := exec.Command("go", "list", "-test", "-f", `{{if eq .Name "main"}}{{.ImportPath}} {{join .Deps " "}}{{end}}`, "./checker/...").Output()
+	if err != nil || len(out) == 0 {
+		t.Fatalf("go list found no tests: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		if packages := strings.Fields(line); !slices.Contains(packages, definer) {
+			t.Errorf("%s lacks the flag -rounds: import %s in a test file", packages[0], definer)
 		}
 	}
 }

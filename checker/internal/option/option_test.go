@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	_ "github.com/torture-harness/torture/checker/internal/checkertest" // defines the flag -rounds
 )
 
 // Options are read as encoding/json reads them, and durations also as people write them.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	_ "github.com/torture-harness/torture/checker/internal/checkertest" // defines the flag -rounds
 )
 
 func TestEach(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/torture-harness/torture/checker/internal/checkertest" // defines the flag -rounds
 	"github.com/torture-harness/torture/histories"
 )
 
