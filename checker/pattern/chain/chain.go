@@ -187,7 +187,7 @@ func (e chainEpoch) moved(n int32, before chainEpoch) bool {
 func (c *check) readChains() error {
 	c.unrecorded = math.MaxUint64 // unless nodes tell of their logs
 	for i := range c.h.Len() {
-		if c.unrecorded > 0 && c.h.F(i) == "append" && !c.h.Process(i).Client() {
+		if !c.compared && c.h.F(i) == "append" && !c.h.Process(i).Client() {
 			_, _ = c.reader.Read(i) // read reports the error
 			c.compared, c.unrecorded = c.reader.Has("f"), 0
 		}

@@ -167,8 +167,7 @@ func (p plainChain) names(found map[string]bool) {
 // values sets the anomaly of reads that return another value than the log gives. All updates of
 // the random runs write the same register.
 func (p plainChain) values(found map[string]bool) {
-	shown := slices.IndexFunc(p.ops, func(op plainChainOp) bool { return op.f == "append" })
-	if shown < 0 || p.ops[shown].request == "" {
+	if !slices.ContainsFunc(p.ops, func(op plainChainOp) bool { return op.f == "append" && op.request != "" }) {
 		return
 	}
 	committed := p.committed(len(p.ops))
