@@ -243,6 +243,8 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 			}
 		}
 		want := map[string]bool{"several": len(ends) > 1}
+		// If all final reads failed, an earlier read proves no loss: its node may only lag.
+		unfinished := len(ends) == 0 && slices.ContainsFunc(calls, func(c histories.Call) bool { return c.Invoke.F == "read" && c.Invoke.Final })
 		if last.Invoke.F == "" {
 			want["never-read"] = true
 		} else if !last.Invoke.Final {
@@ -252,7 +254,7 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 			list := elementsOf(last.Complete)
 			for _, c := range calls {
 				if _, _, known := addsOf(calls, string(c.Invoke.Value)); c.Invoke.F == "add" && known < last.Invoke.Index && !slices.Contains(list, json.Number(c.Invoke.Value)) {
-					want["lost"] = true
+					want["lost"] = !unfinished
 				}
 			}
 			for i, v := range list {

@@ -268,10 +268,12 @@ func (p plainRun) read(found map[string]bool, i int, acks bool) {
 	delivered := func(v, end int) bool {
 		return slices.ContainsFunc(p.log(op.node, end), func(l int) bool { return p.value(p[l].ID) == v })
 	}
+	// A node without any record has no log to compare its reads with.
+	member := slices.ContainsFunc(p, func(o told) bool { return !o.Process.Client() && o.node == op.node })
 	for k, v := range op.list {
 		recorded := slices.ContainsFunc(p, func(o told) bool { return o.ID != "" && !o.Process.Client() && p.value(o.ID) == v })
 		delivers := slices.ContainsFunc(p, func(o told) bool { return o.F == "deliver" })
-		found["dirty-read"] = found["dirty-read"] || delivers && recorded && !delivered(v, i)
+		found["dirty-read"] = found["dirty-read"] || member && delivers && recorded && !delivered(v, i)
 		found["applied-twice"] = found["applied-twice"] || slices.Contains(op.list[:k], v)
 	}
 	missing, later := -1, false

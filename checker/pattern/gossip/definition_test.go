@@ -368,13 +368,13 @@ func (p *plainGossip) end() {
 		late := slices.ContainsFunc(p.calls, func(u *plainUpdate) bool { return u.Key == key && u.acked >= p.from }) || p.updated[key] >= p.from
 		var collected []*plainUpdate
 		for _, u := range p.updates {
-			if u.Key == key && len(p.collect[*u.Dot]) > 0 {
+			if u.Key == key && len(p.collect[keyedDot{u.Key, *u.Dot}]) > 0 {
 				collected = append(collected, u)
 			}
 		}
 		for _, v := range ends {
 			for _, u := range p.updates {
-				if _, forgot := p.collect[*u.Dot][v.who]; v.hasContext && u.Key == key && u.acked >= 0 && u.acked < p.from && !u.dotReused && !v.knows(*u.Dot) && !forgot {
+				if _, forgot := p.collect[keyedDot{u.Key, *u.Dot}][v.who]; v.hasContext && u.Key == key && u.acked >= 0 && u.acked < p.from && !u.dotReused && !v.knows(*u.Dot) && !forgot {
 					p.is["lost-acknowledged-write"] = true
 				}
 			}

@@ -104,7 +104,7 @@ type plainGossip struct {
 	calls          []*plainUpdate // writes and deletes of clients that did not fail
 	recordsUpdates bool
 	updated        map[string]int           // by key: the last op that records an update
-	collect        map[plainDot]map[int]int // by dot and replica: when the replica collected the delete
+	collect        map[keyedDot]map[int]int // by dot and replica: when the replica collected the delete
 	final          map[int]*plainView       // answers to the operation final, by replica
 	crashes        [4][]int
 	forgets        [4][]int         // crashes in which a replica may forget
@@ -127,8 +127,14 @@ func must(err error) {
 	}
 }
 
+// keyedDot names a version. A faulty replica may use one dot for two keys.
+type keyedDot struct {
+	key string
+	dot plainDot
+}
+
 func readPlain(o Options, h histories.History) *plainGossip {
-	p := &plainGossip{is: map[string]bool{}, updated: map[string]int{}, o: o, lww: o.Resolve != "siblings", h: h, collect: map[plainDot]map[int]int{}, final: map[int]*plainView{}, from: h.Len()}
+	p := &plainGossip{is: map[string]bool{}, updated: map[string]int{}, o: o, lww: o.Resolve != "siblings", h: h, collect: map[keyedDot]map[int]int{}, final: map[int]*plainView{}, from: h.Len()}
 	ended := -1 // the first final-state record
 	for i, op := range h.All() {
 		who := whoOf(op.Process.String())
@@ -209,11 +215,12 @@ func (p *plainGossip) collectAll() {
 				p.is["collected-value"] = true
 				continue
 			}
-			if p.collect[d] == nil {
-				p.collect[d] = map[int]int{}
+			id := keyedDot{n.Key, d}
+			if p.collect[id] == nil {
+				p.collect[id] = map[int]int{}
 			}
-			if _, before := p.collect[d][n.who]; !before {
-				p.collect[d][n.who] = n.op
+			if _, before := p.collect[id][n.who]; !before {
+				p.collect[id][n.who] = n.op
 			}
 		}
 	}
@@ -313,7 +320,7 @@ func (p *plainGossip) of(key string, views ...*plainView) (some []*plainUpdate) 
 // collected reports whether the replica of v had collected d. If v is a record, that must have
 // been earlier.
 func (p *plainGossip) collected(v *plainView, d plainDot) bool {
-	i, is := p.collect[d][v.who]
+	i, is := p.collect[keyedDot{v.Key, d}][v.who]
 	return is && (v.read || i < v.op)
 }
 

@@ -43,7 +43,7 @@ func lostByDefinition(h histories.History) bool {
 		}
 		value := string(proof.Invoke.Value)
 		for _, c := range calls[:i] {
-			if c.Invoke.F == "read" && string(c.Complete.Value) == value && c.Invoke.Index >= proof.Invoke.Index {
+			if c.Invoke.F == "read" && string(c.Complete.Value) == value && c.Invoke.Index >= proof.Invoke.Index && c.Complete.Index > proof.Complete.Index {
 				proof = c
 			}
 		}

@@ -355,6 +355,9 @@ func (g *run) answer() {
 			m = n
 		}
 	}
+	if m.applied > len(m.log) {
+		return // the node applied entries too early, and has truncated them since
+	}
 	if g.acked < m.applied && g.r.IntN(2) == 0 {
 		op := request(m.log[g.acked].op, histories.OK)
 		op.Ext = map[string]json.RawMessage{"op": checkertest.Raw("%q", m.log[g.acked].op)}

@@ -156,6 +156,8 @@ func TestAgreesWithDefinition(t *testing.T) {
 // The three rules about random delays agree with their definitions, for callers that draw the
 // delays well, badly or not at all.
 func TestSpreadAgreesWithDefinition(t *testing.T) {
+	// The limit solves 2·exp(-2x²) = 10⁻⁶. The checker rounds it up to three decimals.
+	limit := math.Ceil(1000*math.Sqrt(math.Log(2/1e-6)/2)) / 1000
 	seen := map[string]int{}
 	checkertest.Random(t, 1500, func(t *testing.T, r *rand.Rand) {
 		o := Options{Base: 100 * time.Millisecond, Jitter: 100 * time.Millisecond, Kind: jitters[r.IntN(len(jitters))]}
@@ -203,7 +205,7 @@ func TestSpreadAgreesWithDefinition(t *testing.T) {
 			}
 			share := (x - float64(w.low)) / float64(w.high-w.low)
 			distance := max(math.Abs(upTo/float64(n)-share), math.Abs(below/float64(n)-share))
-			if random && !want["no-jitter"] && 2*math.Exp(-2*float64(n)*distance*distance) < 1e-6 {
+			if random && !want["no-jitter"] && distance*math.Sqrt(float64(n)) > limit {
 				want["uneven-jitter"] = true
 			}
 		}
