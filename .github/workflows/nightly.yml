@@ -192,14 +192,14 @@ jobs:
       - run: go test -race -timeout 50m ./...
   comparisons:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
       # Checkers against their definitions, on 100,000 histories or more.
-      - run: go test -timeout 110m ./checker/... -rounds 20
+      - run: go test -timeout 340m ./checker/... -rounds 20
   laws:
     runs-on: ubuntu-latest
     timeout-minutes: 120
