@@ -172,26 +172,33 @@ func TestLawForOneInventedValue(t *testing.T) {
 	}
 }
 
-// Two separate queues are linearizable as one unordered queue, as long as neither runs empty.
-func TestLawForASplitUnorderedQueue(t *testing.T) {
-	for shift, want := range []checker.Verdict{checker.Vacuous, checker.Valid} {
-		var ops []histories.Op
-		call := func(f string, element, node int) {
-			for _, phase := range []histories.Type{histories.Invoke, histories.OK} {
-				ops = append(ops, histories.Op{Type: phase, F: f, Value: checkertest.Raw("%d", element), Node: fmt.Sprint("n", 1+node%2)})
+// Two separate queues or stacks are linearizable as one, if each element is taken before the next is put in.
+func TestLawForASplitContainer(t *testing.T) {
+	for _, test := range []struct{ model, init, put, take string }{
+		{"queue", "[]", "enqueue", "dequeue"},
+		{"priority-queue", "[]", "enqueue", "dequeue"},
+		{"unordered-queue", "[]", "enqueue", "dequeue"},
+		{"unordered-queue", "[99]", "enqueue", "dequeue"},
+		{"stack", "[]", "push", "pop"},
+		{"stack", "[99]", "push", "pop"},
+	} {
+		c, err := known.ByName("linearizable", map[string]json.RawMessage{"model": histories.Encode(test.model), "init": json.RawMessage(test.init)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for shift, want := range []checker.Verdict{checker.Vacuous, checker.Valid} {
+			var ops []histories.Op
+			call := func(f string, element, node int) {
+				for _, phase := range []histories.Type{histories.Invoke, histories.OK} {
+					ops = append(ops, histories.Op{Type: phase, F: f, Value: checkertest.Raw("%d", element), Node: fmt.Sprint("n", 1+node%2)})
+				}
 			}
-		}
-		for n := range 30 {
-			call("enqueue", n, n)
-			call("dequeue", n, n+shift)
-		}
-		for _, init := range []string{"[]", "[99]"} {
-			c, err := known.ByName("linearizable", map[string]json.RawMessage{"model": json.RawMessage(`"unordered-queue"`), "init": json.RawMessage(init)})
-			if err != nil {
-				t.Fatal(err)
+			for n := range 30 {
+				call(test.put, n, n)
+				call(test.take, n, n+shift)
 			}
 			if r := c.Check(t.Context(), checkertest.History(t, ops)); r.Verdict != want {
-				t.Errorf("shift %d, init %s: %s, want %v", shift, init, outline(r), want)
+				t.Errorf("%+v, shift %d: %s, want %v", test, shift, outline(r), want)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func queueFrom(o initial.Option) checker.Checker {
 		c.Stats["enqueues"], c.Stats["dequeues"] = enqueues, dequeues
 		c.Skipped("lost elements (--checker total-queue) and the order of elements (--checker linearizable --option model=queue)")
 		c.Vacuous(stalledQueue(h))
-		c.Vacuous(spread.SplitQueue(h))
+		c.Vacuous(spread.SplitQueue(h, "enqueue", "dequeue"))
 		if dequeues == 0 {
 			c.Vacuous("no element was dequeued")
 		}

@@ -26,8 +26,6 @@ type container struct {
 	replay func() func(ObjectCall) bool
 	// decide is the polynomial algorithm for distinct elements.
 	decide func(c *contents) (d decision, fits bool)
-	// stalled is the Model.stalled.
-	stalled func(histories.History) string
 }
 
 // model returns the model of the container after the elements of init were put in.
@@ -39,7 +37,7 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,
 		queries:       spread.Reads(k.take),
-		stalled:       k.stalled,
+		stalled:       func(h histories.History) string { return spread.SplitQueue(h, k.put, k.take) },
 		guessInit:     func(part []span[ObjectCall]) json.RawMessage { return list(neverPut(part, k.put)) },
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/torture-harness/torture/checker/internal/spread"
 )
 
 // Queue returns the model of a first-in-first-out queue, initially empty: enqueue(v) and
@@ -114,9 +112,7 @@ func (c *contents) schedule(cores []int32, leave []int, fifo bool) decision {
 // UnorderedQueue returns the model of a queue without order, initially empty: enqueue(v) and
 // dequeue() → v for any element v, or null if the queue is empty.
 func UnorderedQueue() Model[string, ObjectCall] {
-	k := queueOf("unordered-queue", stepUnordered, replayUnordered, decideUnordered)
-	k.stalled = spread.SplitQueue // separate queues violate this model only if one of them runs empty
-	return k.model(nil)
+	return queueOf("unordered-queue", stepUnordered, replayUnordered, decideUnordered).model(nil)
 }
 
 func declareUnorderedQueue() NamedModel {

@@ -99,7 +99,7 @@ func TestSplitQueue(t *testing.T) {
 			s.call(histories.Op{F: "enqueue", Node: way[:1], Value: histories.Encode(i)})
 			s.call(histories.Op{F: "dequeue", Node: way[1:], Value: histories.Encode(i)})
 		}
-		if why := SplitQueue(s.History()); (why != "") != split {
+		if why := SplitQueue(s.History(), "enqueue", "dequeue"); (why != "") != split {
 			t.Errorf("%s: %q", ways, why)
 		}
 	}
