@@ -47,9 +47,10 @@ func TestVerdictsOfForeignRecords(t *testing.T) {
 		{"partitioning", `{}`, "invalid", `c map {"Epoch":1,"Assign":{"s":"n2"}}; n1 own {"shard":"s","epoch":1}; n1 serve {"shard":"s","epoch":1}`},
 		{"raft", `{}`, "invalid", `n1 snapshot {"idx":1,"hash":""}; n2 snapshot {"idx":1,"hash":"a"}`},
 		{"chain", `{}`, "invalid", `c chain {"epoch":1,"chain":["n1","n2"]}; n1 append {"epoch":1,"seq":1,"op":"a","f":"","value":1}; n2 append {"epoch":1,"seq":1,"op":"a","f":"","value":2}`},
-		// A second value of a field hides no anomaly.
+		// A history is not valid if one of two values of a field shows an anomaly.
 		{"raft", `{}`, "unknown", `n1 leader {"term":1}; n2 leader {"term":1,"term":2}`},
 		{"crdt", `{"kind":"g-set"}`, "invalid", `n1 update {"f":"add","value":7,"dot":["n1",1]}; n1 update {"f":"add","value":7,"value":8,"dot":["n1",2]}; 0 add 7; 0 read [7]`},
+		{"crdt", `{"kind":"g-set"}`, "unknown", `n1 update {"f":"add","value":7,"dot":["n1",1]}; n1 update {"f":"add","value":8,"value":7,"dot":["n1",2]}; 0 add 7; 0 read [7]`},
 		// Only names are nodes.
 		{"atomic-commit", `{}`, "unknown", `c begin {"tx":"a","participants":[{"id":"n1"}]}`},
 		{"chain", `{}`, "unknown", `c chain {"epoch":1,"chain":[true]}`},

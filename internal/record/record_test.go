@@ -316,6 +316,30 @@ func (s sample) dependsOn(t *testing.T, name, f, field string) bool {
 	return false
 }
 
+// TestCheckersRefuseTwoValues repeats each judged field of each record with another value.
+func TestCheckersRefuseTwoValues(t *testing.T) {
+	for name, s := range valid {
+		for i, o := range s.ops {
+			r, ok := o[declared].(Record)
+			if !ok {
+				continue
+			}
+			for _, f := range reflect.VisibleFields(reflect.TypeOf(r)) {
+				field, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+				if o["value"].(map[string]raw)[field] == nil || f.Tag.Get("alias") != "" || slices.Contains(unjudged, reflect.TypeOf(r).Name()+"."+field) {
+					continue
+				}
+				spoilt := sample{s.options, slices.Clone(s.ops)}
+				spoilt.ops[i] = maps.Clone(o)
+				spoilt.ops[i]["value"] = raw(fmt.Sprintf(`%s,%q:"other"}`, bytes.TrimSuffix(Note(r).Value, []byte("}")), field))
+				if got := spoilt.check(t, name); got.Verdict != checker.Unknown || !strings.Contains(got.Why, field+" to be given once") {
+					t.Errorf("%s: %s by %s with two values of %s: %v %s", name, r.Name(), o["process"], field, got.Verdict, got.Why)
+				}
+			}
+		}
+	}
+}
+
 func kinds(r checker.Result) (all []string) {
 	for _, a := range slices.Concat(r.Anomalies, r.Permitted) {
 		all = append(all, a.Kind)

@@ -31,9 +31,10 @@ type Reader struct {
 
 // A buffer is a struct that is reused for all records of one type.
 type buffer struct {
-	name   string
-	record record.Record // a pointer to the struct
-	fields []field
+	name      string
+	record    record.Record // a pointer to the struct
+	fields    []field
+	ambiguous bool // the latest record gives a field two values
 }
 
 // A field is a field of a buffer, with the rules of its tag want.
@@ -127,6 +128,10 @@ func (r *Reader) Has(name string) bool {
 	return f != nil && f.valid
 }
 
+// Ambiguous reports whether the record that Read has last returned gives a field two values. The error
+// of Read then names that field. A checker that tolerates malformed fields must not ignore this error.
+func (r *Reader) Ambiguous() bool { return r.last.ambiguous }
+
 // As returns the value of op i as a record of type R, which need not be among the reader's kinds.
 func As[R record.Record](r *Reader, i int) (R, error) {
 	for _, b := range r.copies {
@@ -187,6 +192,7 @@ func (r *Reader) fill(b *buffer, i int) (err error) {
 		}
 		return true
 	})
+	b.ambiguous = err != nil
 	for k := range b.fields {
 		switch f := &b.fields[k]; {
 		case f.decode(f.id && r.findings != nil):

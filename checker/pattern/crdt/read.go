@@ -198,7 +198,7 @@ func readObjects(f *checker.Findings, h histories.History, o Options, end checke
 		}
 	}
 	in := recordreader.New(h, record.CRDTUpdate{})
-	recorded := recordedUpdates(h, in)
+	recorded := recordedUpdates(f, h, in)
 	for _, x := range all {
 		f.Key = x.key
 		x.checkRepeated(f, h, in, recorded)
@@ -256,10 +256,14 @@ type call struct{ node, f, value, key string }
 
 // recordedUpdates returns the indices of all records in which a replica describes an
 // update. They are grouped by the content of the update, with and without the node.
-func recordedUpdates(h histories.History, in *recordreader.Reader) map[call][]int {
+// A record that gives a field two values leaves the history undecided.
+func recordedUpdates(f *checker.Findings, h histories.History, in *recordreader.Reader) map[call][]int {
 	recorded := map[call][]int{}
 	for i := range h.Len() {
-		v, _ := in.Read(i) // matchRecords validates the records that it needs
+		v, err := in.Read(i) // matchRecords validates the records that it needs
+		if err != nil && in.Ambiguous() {
+			f.Undecided(err.Error())
+		}
 		if u, ok := v.(*record.CRDTUpdate); ok {
 			call := call{h.Process(i).String(), u.F, jsontext.Text(u.Value), jsontext.Text(u.Key)}
 			recorded[call] = append(recorded[call], i)

@@ -118,7 +118,8 @@ func Check(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		p := check{
 			Findings: checker.Find(declare()), o: o, h: h, end: checker.EndingOf(h), ids: identifiers{leaders: map[uint64]leader{}}, ownCuts: map[int]bool{},
-			reader: recordreader.New(h, record.PrimaryApply{}, record.PrimaryHeld{}, appendRecord{}, record.PrimaryTruncate{}, rtruncateRecord{}, record.PrimaryFinalLog{}),
+			reader: recordreader.New(h, record.PrimaryApply{}, record.PrimaryHeld{}, appendRecord{}, record.PrimaryTruncate{}, rtruncateRecord{},
+				record.PrimaryPromote{}, record.PrimaryFinalLog{}),
 		}
 		p.reader.Judging(p.Findings)
 		if err := option.OneOf("reads", o.Reads, []string{"", "primary", "replica", "strong"}); err != nil {
@@ -231,9 +232,12 @@ func (p *check) promotes(i int) bool {
 	return p.h.F(i) == "promote" || p.role(i) == "primary"
 }
 
-// term returns the term that record i names, or 0. The record is a promote or a role, which the
-// world writes and package record does not declare.
+// term returns the term that record i names, or 0. The record is a promote or a role. The world
+// writes the roles, and package record does not declare them.
 func (p *check) term(i int) uint64 {
+	if p.h.F(i) == "promote" {
+		return recordreader.Again[record.PrimaryPromote](p.reader, i).Term // read reports the error
+	}
 	term, _ := records.Optional(p.Findings, i, "term", jsontext.Field(p.h.Value(i), "term"))
 	return uint64(term)
 }
