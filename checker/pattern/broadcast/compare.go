@@ -23,6 +23,8 @@ type valuesLog struct {
 	ops    []int   // by value: 1 + the index of the deliver record, or 0
 }
 
+const uncomparedReads = "whether reads agree with deliveries at the nodes that recorded nothing"
+
 // compare judges the answers to the clients of h, whose operations are in c.
 func (g *group) compare(h histories.History, c *clientLogs) {
 	if g.o.Volatile || g.deliveries == 0 {
@@ -34,6 +36,8 @@ func (g *group) compare(h histories.History, c *clientLogs) {
 	for _, r := range c.reads {
 		if n := g.nodes.Named(r.node); n != number.NotNode {
 			o.read(r, g.members[n], o.logs[n])
+		} else {
+			g.Skipped(uncomparedReads)
 		}
 	}
 }

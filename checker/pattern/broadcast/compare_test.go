@@ -333,3 +333,18 @@ func TestRecordsAndAnswersAgreeWithDefinition(t *testing.T) {
 		}
 	}
 }
+
+// A node without records may only lack the instrumentation, so its reads prove no dirty read.
+func TestReadAtNodeWithoutRecordsIsListedAsUnchecked(t *testing.T) {
+	for node, uncompared := range map[string]bool{"n1": false, "n2": true} {
+		h := checkertest.ReadJSON(t, `{"process":0,"type":"invoke","f":"broadcast","value":7,"node":"n1"}
+{"process":"n1","type":"info","f":"bcast","value":{"id":"m","value":7}}
+{"process":"n1","type":"info","f":"deliver","value":{"id":"m","value":7}}
+{"process":0,"type":"ok","f":"broadcast","value":7,"node":"n1"}
+{"process":1,"type":"ok","f":"read","value":[7],"node":"`+node+`"}`)
+		r := Check(Options{}).Check(t.Context(), h)
+		if len(r.Anomalies) > 0 || slices.Contains(r.Unchecked, uncomparedReads) != uncompared {
+			t.Errorf("read at %s: anomalies %v, unchecked %q", node, r.Anomalies, r.Unchecked)
+		}
+	}
+}
