@@ -245,6 +245,7 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 		want := map[string]bool{"several": len(ends) > 1}
 		// If all final reads failed, an earlier read proves no loss: its node may only lag.
 		unfinished := len(ends) == 0 && slices.ContainsFunc(calls, func(c histories.Call) bool { return c.Invoke.F == "read" && c.Invoke.Final })
+		doubted := false
 		if last.Invoke.F == "" {
 			want["never-read"] = true
 		} else if !last.Invoke.Final {
@@ -254,7 +255,7 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 			list := elementsOf(last.Complete)
 			for _, c := range calls {
 				if _, _, known := addsOf(calls, string(c.Invoke.Value)); c.Invoke.F == "add" && known < last.Invoke.Index && !slices.Contains(list, json.Number(c.Invoke.Value)) {
-					want["lost"] = !unfinished
+					want["lost"], doubted = !unfinished, unfinished
 				}
 			}
 			for i, v := range list {
@@ -268,6 +269,9 @@ func TestSetAgreesWithDefinition(t *testing.T) {
 		want["applied-twice"] = addedTwice(calls, ends, 1)
 		res := Set().Check(t.Context(), h)
 		witnesstest.Alone(t, Set(), h, res, ", the last read", ", a final read")
+		if res.Verdict != checker.Invalid && (res.Verdict == checker.Unknown) != doubted {
+			t.Errorf("%v, but a loss is in doubt: %v%s", res.Verdict, doubted, checkertest.Show(h))
+		}
 		got := checkertest.Kinds(res)
 		seen[fmt.Sprint("several", want["several"])]++
 		for _, kind := range declareSet().Kinds {
