@@ -83,7 +83,7 @@ func (t *Tracker) stalledPool() string {
 		if min(s.calm, len(reads)) < Enough || !t.Lasts(max(s.from, int(p.advanced)), s.to) || t.caughtUp(p, s) {
 			continue
 		}
-		subject := "no read returned a write that was acknowledged"
+		subject := "no read returned " + t.uncachedWrite() + " that was acknowledged"
 		if p.node != "" {
 			subject = "no read at " + p.node + " returned a write that another node acknowledged"
 		} else if p.reader != anyReader {

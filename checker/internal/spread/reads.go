@@ -157,6 +157,14 @@ func (t *Tracker) mayBeCached(write, read Call) bool {
 	return !t.oneProcess && t.h.Process(w) == t.h.Process(r) && t.h.Node(w) == t.h.Node(r)
 }
 
+// uncachedWrite returns the words for a write that a read cannot have got from its own session.
+func (t *Tracker) uncachedWrite() string {
+	if t.oneProcess {
+		return "a write"
+	}
+	return "another client's write"
+}
+
 func (t *Tracker) nodeOf(c Call) *node {
 	name := t.h.Node(int(c.Begin))
 	if t.nodes[name] == nil {
@@ -188,8 +196,12 @@ func (t *Tracker) Stalled() string {
 	}
 	for _, r := range t.ordered {
 		if s := t.stallOf(r); t.proven(r, s) {
-			return fmt.Sprintf("no read%s returned a write that was acknowledged%s from op %d on, although reads up to op %d missed %d of them. %s",
-				At(r.to.name), At(r.from.name), s.from, s.to, s.writes, stallAdvice)
+			writes := "a write"
+			if r.from == r.to {
+				writes = t.uncachedWrite()
+			}
+			return fmt.Sprintf("no read%s returned %s that was acknowledged%s from op %d on, although reads up to op %d missed %d of them. %s",
+				At(r.to.name), writes, At(r.from.name), s.from, s.to, s.writes, stallAdvice)
 		}
 	}
 	return cmp.Or(t.stalledPool(), t.lostWrites())
