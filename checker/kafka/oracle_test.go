@@ -164,20 +164,27 @@ func (o *oracle) count(kind string, found bool) {
 
 // overtaken reports whether r was never polled, although a later message was.
 func (o *oracle) overtaken(r record) bool {
+	return !o.polled(r) && (o.passed(r) || len(o.polledSuccessors(r)) > 0)
+}
+
+// passed reports whether the offsets show that a polled message follows r.
+func (o *oracle) passed(r record) bool {
 	own := o.offsets(r)
-	if len(own) == 0 {
-		return !o.polled(r) && len(o.polledSuccessors(r)) > 0
-	}
-	return !o.polled(r) && slices.ContainsFunc(o.log, func(u use) bool {
+	return len(own) > 0 && slices.ContainsFunc(o.log, func(u use) bool {
 		return u.key == r.key && o.polled(u.record) && o.offsets(u.record)[0] >= own[len(own)-1]
 	})
 }
 
-// polledSuccessors returns the sends to the key of r that follow it in its call, and were polled.
-func (o *oracle) polledSuccessors(r record) []use {
+// laterSends returns the sends to the key of r that follow it in its call, and were polled.
+func (o *oracle) laterSends(r record) []use {
 	sends := filter(o.uses, func(u use) bool { return u.send && u.by == o.sender(r) && u.key == r.key })
 	at := slices.IndexFunc(sends, func(u use) bool { return u.same(r) })
 	return filter(sends[at+1:], func(u use) bool { return o.polled(u.record) })
+}
+
+// polledSuccessors returns the later sends of r, except those that offsets put in order with r.
+func (o *oracle) polledSuccessors(r record) []use {
+	return filter(o.laterSends(r), func(u use) bool { return len(o.offsets(r)) == 0 || len(o.offsets(u.record)) == 0 })
 }
 
 func (o *oracle) judgeMessages() {
@@ -249,14 +256,14 @@ func (o *oracle) judgeUnseen() {
 		}
 		for _, q := range finals {
 			if q.final {
-				o.prove("unseen", []use{u}, q)
+				o.prove("unseen", o.withOffsets(u), q)
 			}
 			if assigns := filter(o.earlier(q), (*request).reassigns); len(assigns) > 0 {
-				o.prove("unseen", []use{u}, assigns[0], q)
+				o.prove("unseen", o.withOffsets(u), assigns[0], q)
 			}
 		}
 		if len(finals) == 0 {
-			o.prove("unseen", []use{u})
+			o.prove("unseen", o.withOffsets(u), u.by)
 		}
 		proven := o.Drained && !o.mayEverBeTaken(u.record) || len(finals) > 0
 		doubtful = doubtful || !proven && o.Drained

@@ -31,6 +31,13 @@ func (o *oracle) prove(kind string, uses []use, others ...*request) {
 			calls = append(append(calls, polls[0].by), o.proof(polls[0].by)...)
 		}
 	}
+	for _, q := range calls {
+		for _, rewind := range filter(calls, func(p *request) bool { return p.seeks && slices.Contains(o.earlier(q), p) }) {
+			if ends := filter(o.earlier(q), func(p *request) bool { return p.reassigns() && p.begin > rewind.begin }); len(ends) > 0 {
+				calls = append(calls, ends[len(ends)-1])
+			}
+		}
+	}
 	var ops []int
 	for _, q := range calls {
 		ops = append(ops, max(q.begin, q.end))
@@ -69,6 +76,17 @@ func (o *oracle) shown(u use) use {
 	return o.at(u.record, o.offset(u))[0]
 }
 
+// withOffsets returns the send of an unseen message. If a later send of its call was polled, it
+// also returns the uses whose offsets show that the last such message precedes the unseen one.
+func (o *oracle) withOffsets(send use) []use {
+	later := o.laterSends(send.record)
+	if len(later) == 0 {
+		return []use{send}
+	}
+	last := later[len(later)-1].record
+	return []use{send, o.at(send.record, slices.Max(o.offsets(send.record)))[0], o.at(last, o.offsets(last)[0])[0]}
+}
+
 // proveMessages notes the proofs of the anomalies of single messages and offsets.
 func (o *oracle) proveMessages() {
 	for i, u := range o.uses {
@@ -80,7 +98,7 @@ func (o *oracle) proveMessages() {
 			o.prove("precommitted-read", []use{u})
 		case u.send && len(polls) > 0:
 			o.prove("G1a", polls[:1])
-		case u.send && o.lost(u.record) && len(own) == 0:
+		case u.send && o.lost(u.record) && !o.passed(u.record):
 			successors := o.polledSuccessors(u.record)
 			poll := o.polls(func(v use) bool { return v.same(successors[len(successors)-1].record) })[0]
 			o.prove("lost-write", []use{u, poll})

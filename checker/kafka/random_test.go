@@ -234,7 +234,8 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 		stronger := opts.WWDeps && a.Steps != nil && (counts(r)["inconsistent-offsets"] > 0 || n == 1 && counts(r)["duplicate"] > 0) &&
 			slices.ContainsFunc(got.Permitted, func(a checker.Anomaly) bool { return a.Steps != nil })
 		// Without the lowest offset of a duplicate, a message of unknown outcome may be lost instead of unseen.
-		stronger = stronger || a.Kind == "unseen" && counts(r)["duplicate"] > 0 && found["lost-write"] > 0
+		// Unchanged calls may leave that loss in doubt, if one of unknown outcome has polled the message.
+		stronger = stronger || a.Kind == "unseen" && counts(r)["duplicate"] > 0 && (found["lost-write"] > 0 || n == 1 && hasLossInDoubt(t, cut))
 		// An unchanged sender may have a poll without a result, which the excerpt leaves out.
 		doubted := n == 1 && (a.Kind == "unseen" || a.Kind == "lost-write") && slices.ContainsFunc(slices.Collect(cut.Spans()), func(s histories.Span) bool {
 			last := s.End
@@ -248,6 +249,21 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 		}
 	}
 	return pure
+}
+
+// hasLossInDoubt reports whether polls have passed a committed message that only calls with an unproven commit returned.
+func hasLossInDoubt(t *testing.T, h histories.History) bool {
+	a := &analysis{Findings: checker.Find(declareKafka()), h: h, cases: map[string]*cases{}}
+	if err := a.read(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	a.commit()
+	a.buildLogs()
+	furthest, blind := a.furthest(), a.findBlindSpots()
+	return slices.ContainsFunc(a.messages, func(m message) bool {
+		far := furthest[m.key]
+		return m.send != none && m.poll == none && blind.returnedInDoubt(m) && m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset
+	})
 }
 
 func BenchmarkKafka(b *testing.B) {

@@ -21,14 +21,13 @@ import (
 // A timed-out poll, or one in a transaction of unknown outcome, does not excuse a message that a rewound
 // consumer has missed.
 func (a *analysis) judgeUnpolled() {
-	furthest := a.furthest()
+	furthest, successors := a.furthest(), a.findSuccessors()
 	finals, marked, attempted := a.finalPolls()
 	var pending []int32 // unseen messages that a later poll might have returned
 	proven := false
 	blank := slices.IndexFunc(a.calls, func(c call) bool { return c.blank && c.outcome == histories.OK })
 	blind, cutShort := a.findBlindSpots(), a.h.Completeness().Incomplete()
-	doubt := ""                               // about the first message that only an unrecorded poll saves from being an error
-	lastPolled := map[int32]map[int32]int32{} // by call
+	doubt := "" // about the first message that only an unrecorded poll saves from being an error
 	for n, m := range a.messages {
 		sender := a.sender(int32(n))
 		if m.poll != none || sender == nil || !sender.committed() {
@@ -36,24 +35,14 @@ func (a *analysis) judgeUnpolled() {
 		}
 		acknowledged := sender.outcome == histories.OK
 		far, final := furthest[m.key], finals[m.key]
-		successor := int32(none) // a later send of the same call, whose message was polled
-		if m.last == none {
-			call := a.items[m.send].call
-			if lastPolled[call] == nil {
-				lastPolled[call] = a.lastPolledSends(sender)
-			}
-			if send := lastPolled[call][m.key]; send > m.send {
-				successor = send
-			}
-		}
 		var w witness
 		later := int32(none) // a poll that passed the message
 		switch {
-		case successor != none:
-			later = a.messages[a.items[successor].message].poll
-			w = a.witness(m.send, later)
 		case m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset:
 			later, w = far.poll, a.witness(m.send, m.last, far.poll, far.first)
+		case successors[n].inLog != none:
+			later = a.messages[a.items[successors[n].inLog].message].poll
+			w = a.witness(m.send, later)
 		}
 		taker := blind.taker(m, math.MaxInt32)
 		if marked.poll != none && taker == none { // without a rewind, it need not return what another poll took
@@ -84,14 +73,14 @@ func (a *analysis) judgeUnpolled() {
 			pending = append(pending, m.send)
 		case missed:
 			proven = true
-			w := a.witness(m.send)
+			w := a.unseenWitness(m.send, successors[n])
 			w.calls = append(w.calls, final.assign, final.poll)
 			a.report("unseen", m.key, w, func() string {
 				return fmt.Sprintf("%s, and no successful poll returned it, up to the final poll op %d", a.tell(m.send), a.calls[final.poll].op) + a.tellProof(sender)
 			})
 		case a.Drained && taker == none:
 			proven = true
-			a.reportUnseen(m.send)
+			a.reportUnseen(m.send, successors[n])
 		default:
 			pending = append(pending, m.send)
 			if a.Drained {
@@ -114,25 +103,58 @@ func (a *analysis) judgeUnpolled() {
 	if !proven {
 		a.Permit("unseen")
 		for _, send := range pending {
-			a.reportUnseen(send)
+			a.reportUnseen(send, successors[a.items[send].message])
 		}
 	}
 }
 
-// lastPolledSends returns for each key the last send of c whose message a committed call polled.
-// The earlier sends of c precede it in the log, even if their offsets are unknown.
-func (a *analysis) lastPolledSends(c *call) map[int32]int32 {
-	last := map[int32]int32{}
-	for i := c.items.from; i < c.items.to; i++ {
-		if it := a.items[i]; it.send && a.messages[it.message].poll != none {
-			last[it.key] = i
-		}
-	}
-	return last
+// successors are sends that follow a message in its call, have its key, and whose own messages a
+// committed call polled. Each field is the last such send, or none.
+type successors struct {
+	any int32
+	// inLog follows the message in the log too, since the sends of a call enter the log in their order.
+	// It is never a send whose offset can be compared with that of the message, since offsets take precedence.
+	inLog int32
 }
 
-func (a *analysis) reportUnseen(send int32) {
-	a.report("unseen", a.items[send].key, a.witness(send), func() string {
+// findSuccessors returns the successors of each message that has a send.
+func (a *analysis) findSuccessors() []successors {
+	all := make([]successors, len(a.messages))
+	type lastSends struct{ call, polled, withoutOffset int32 }
+	byKey := slices.Repeat([]lastSends{{none, none, none}}, len(a.keys))
+	for i, it := range slices.Backward(a.items) {
+		if !it.send {
+			continue
+		}
+		m, last := &a.messages[it.message], &byKey[it.key]
+		if last.call != it.call {
+			*last = lastSends{it.call, none, none}
+		}
+		all[it.message] = successors{any: last.polled, inLog: last.withoutOffset}
+		if m.last == none {
+			all[it.message].inLog = last.polled
+		}
+		if m.poll != none {
+			last.polled = max(last.polled, int32(i))
+			if m.last == none {
+				last.withoutOffset = max(last.withoutOffset, int32(i))
+			}
+		}
+	}
+	return all
+}
+
+// unseenWitness returns the witness of a message that no poll has passed. If the message has a successor,
+// then only their offsets show that the log has them in reverse order. Without these, the message would look lost.
+func (a *analysis) unseenWitness(send int32, s successors) witness {
+	if s.any == none {
+		return a.witness(send)
+	}
+	return a.witness(send, a.messages[a.items[send].message].last, a.messages[a.items[s.any].message].first)
+}
+
+func (a *analysis) reportUnseen(send int32, s successors) {
+	a.report("unseen", a.items[send].key, a.unseenWitness(send, s), func() string {
 		return a.tell(send) + ", and no successful poll returned it" + a.tellProof(&a.calls[a.items[send].call])
 	})
 }

@@ -58,7 +58,7 @@ func (o *oracle) lost(r record) bool {
 // overtaker returns the poll of the furthest message that follows r.
 func (o *oracle) overtaker(r record) use {
 	var furthest record
-	if len(o.offsets(r)) == 0 {
+	if !o.passed(r) {
 		successors := o.polledSuccessors(r)
 		furthest = successors[len(successors)-1].record
 	} else {

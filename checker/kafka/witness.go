@@ -103,7 +103,7 @@ func (a *analysis) result() checker.Result {
 		for _, f := range c.kept {
 			anomaly := f.describe()
 			anomaly.Kind = kind
-			a.Add(a.proven(anomaly, a.withPolls(f.witness)))
+			a.Add(a.proven(anomaly, a.withRewindEnds(a.withPolls(f.witness))))
 		}
 		a.Omit(kind, c.count-len(c.kept))
 	}
@@ -125,6 +125,29 @@ func (a *analysis) withPolls(w witness) witness {
 	for _, m := range w.messages {
 		if poll := a.messages[m].poll; poll != none && !polled[m] {
 			a.add(&w, poll)
+		}
+	}
+	return w
+}
+
+// withRewindEnds returns the witness with the call that ended each of its rewinds, if the witness has a
+// later call of that consumer. Otherwise the later call would look like a part of the rewind.
+func (a *analysis) withRewindEnds(w witness) witness {
+	calls := slices.Compact(slices.Sorted(slices.Values(w.calls)))
+	lastOf := map[int32]int32{} // by client
+	for _, n := range calls {
+		lastOf[a.calls[n].client] = n
+	}
+	for _, n := range calls {
+		rewind := &a.calls[n]
+		if !rewind.seeks {
+			continue
+		}
+		for later := n + 1; later < lastOf[rewind.client]; later++ {
+			if c := &a.calls[later]; c.client == rewind.client && c.verb != transact && c.outcome != histories.Fail {
+				w.calls = append(w.calls, later)
+				break
+			}
 		}
 	}
 	return w
