@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// A delivery is an element's way from the node that got it to a node that returned it.
+// A delivery is an element's way from the node at which a client put it to a node at which a client took it.
 type delivery struct {
 	put, take int // indices of the ops
 	from, to  string
@@ -46,22 +46,44 @@ func SplitQueue(h histories.History, put, take string) string {
 	return ""
 }
 
-// deliveries returns those between named nodes, in the order of their puts.
+// deliveries returns those between named nodes, in the order of their puts. Several puts may have the
+// same value. A take then gets an element of its own node, as long as that node has one left.
 func deliveries(h histories.History, put, take string) (all []delivery) {
 	type element struct {
 		key   int
 		value string
 	}
-	puts := map[element]int{}
+	// A supply has the puts of an element at one node.
+	type supply struct {
+		node         string
+		latest, left int // index of the latest put; number of puts that no take at this node has used
+	}
+	supplies := map[element][]supply{}
 	for i := range h.Len() {
+		isPut, isTake := h.F(i) == put && h.Type(i) == histories.Invoke, h.F(i) == take && h.Type(i) == histories.OK
+		if h.Node(i) == "" || !isPut && !isTake {
+			continue
+		}
+		e, node := element{h.KeyID(i), string(h.Value(i))}, h.Node(i)
+		byNode := supplies[e]
+		own := slices.IndexFunc(byNode, func(s supply) bool { return s.node == node })
 		switch {
-		case h.Node(i) == "":
-		case h.F(i) == put && h.Type(i) == histories.Invoke:
-			puts[element{h.KeyID(i), string(h.Value(i))}] = i
-		case h.F(i) == take && h.Type(i) == histories.OK:
-			if e, known := puts[element{h.KeyID(i), string(h.Value(i))}]; known {
-				all = append(all, delivery{e, i, h.Node(e), h.Node(i)})
+		case isPut && own < 0:
+			supplies[e] = append(byNode, supply{node, i, 1})
+		case isPut:
+			byNode[own].latest = i
+			byNode[own].left++
+		case own >= 0 && (byNode[own].left > 0 || len(byNode) == 1): // a queue may deliver an element again
+			byNode[own].left = max(0, byNode[own].left-1)
+			all = append(all, delivery{byNode[own].latest, i, node, node})
+		case len(byNode) > 0:
+			var other supply
+			for k, s := range byNode {
+				if k != own && s.latest >= other.latest {
+					other = s
+				}
 			}
+			all = append(all, delivery{other.latest, i, other.node, node})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b delivery) int { return a.put - b.put })

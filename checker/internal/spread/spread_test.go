@@ -105,6 +105,22 @@ func TestSplitQueue(t *testing.T) {
 	}
 }
 
+// Each step has an operation's initial, its node and its value.
+func TestSplitQueueWithRepeatedValues(t *testing.T) {
+	for steps, split := range map[string]bool{
+		"ea5 eb5 da5 db5":                 true,
+		"ea5 eb5 db5 db5 eb7 ea7 da7 da7": false,
+	} {
+		s := script{t: t}
+		for step := range strings.FieldsSeq(strings.Repeat(steps+" ", Enough)) {
+			s.call(histories.Op{F: step[:1], Node: step[1:2], Value: []byte(step[2:])})
+		}
+		if why := SplitQueue(s.History(), "e", "d"); (why != "") != split {
+			t.Errorf("%s: %q", steps, why)
+		}
+	}
+}
+
 func TestTimedOutUpdatesCountOnlyIfTheStateChanges(t *testing.T) {
 	for _, c := range []struct {
 		f, first, second string
