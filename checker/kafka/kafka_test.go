@@ -47,6 +47,8 @@ func TestRules(t *testing.T) {
 		{"the second half of a transaction, without its offset", `0 ok txn [["send","t",[0,1]],["send","t",2]]; 1 ok poll [["poll",{"t":[[null,2]]}]]`, "invalid lost-write unseen"},
 		{"a transaction that only the offsets of polls reverse", torn + `2 fail poll [["poll",{"t":[[5,1]]}]];
 			1 ok poll [["poll",{"t":[[0,2]]}]] "final":true`, "invalid int-nonmonotonic-send unseen"},
+		{"a reversed transaction whose proof has no offset", `0 info txn [["send","t",1],["send","t",2],["send","t",3]]; 2 fail poll [["poll",{"t":[[5,1]]}]];
+			3 fail poll [["poll",{"t":[[0,2]]}]]; 4 ok poll [["poll",{"t":[[null,2]]}]]; 1 ok poll [["poll",{"t":[[1,3]]}]] "final":true`, "invalid int-nonmonotonic-send unseen"},
 		{"a poll of unknown outcome after the end of a rewind", `0 ok send [["send","t",1]]; 0 ok send [["send","t",[1,2]]]; 1 ok poll [["poll",{"t":[[1,2]]}]];` +
 			seek + `2 ok poll [["poll",{}]]; 2 ok assign ["t"]; 2 info poll [["poll",{"t":[[0,1]]}]]`, "invalid lost-write unseen"},
 		{"a poll marked as final", two + one + `1 ok poll [["poll",null]] "final":true`, "invalid unseen"},

@@ -164,7 +164,7 @@ func (o *oracle) count(kind string, found bool) {
 
 // overtaken reports whether r was never polled, although a later message was.
 func (o *oracle) overtaken(r record) bool {
-	return !o.polled(r) && (o.passed(r) || len(o.polledSuccessors(r)) > 0)
+	return !o.polled(r) && (o.passed(r) || len(o.successorsInLog(r)) > 0)
 }
 
 // passed reports whether the offsets show that a polled message follows r.
@@ -175,16 +175,16 @@ func (o *oracle) passed(r record) bool {
 	})
 }
 
-// laterSends returns the sends to the key of r that follow it in its call, and were polled.
-func (o *oracle) laterSends(r record) []use {
+// polledSuccessors returns the sends to the key of r that follow it in its call, and were polled.
+func (o *oracle) polledSuccessors(r record) []use {
 	sends := filter(o.uses, func(u use) bool { return u.send && u.by == o.sender(r) && u.key == r.key })
 	at := slices.IndexFunc(sends, func(u use) bool { return u.same(r) })
 	return filter(sends[at+1:], func(u use) bool { return o.polled(u.record) })
 }
 
-// polledSuccessors returns the later sends of r, except those that offsets put in order with r.
-func (o *oracle) polledSuccessors(r record) []use {
-	return filter(o.laterSends(r), func(u use) bool { return len(o.offsets(r)) == 0 || len(o.offsets(u.record)) == 0 })
+// successorsInLog returns the polled successors of r, except those that offsets put in order with r.
+func (o *oracle) successorsInLog(r record) []use {
+	return filter(o.polledSuccessors(r), func(u use) bool { return len(o.offsets(r)) == 0 || len(o.offsets(u.record)) == 0 })
 }
 
 func (o *oracle) judgeMessages() {
@@ -263,7 +263,7 @@ func (o *oracle) judgeUnseen() {
 			}
 		}
 		if len(finals) == 0 {
-			o.prove("unseen", o.withOffsets(u), u.by)
+			o.prove("unseen", o.withOffsets(u), u.by) // with a further call, prove demands no final poll
 		}
 		proven := o.Drained && !o.mayEverBeTaken(u.record) || len(finals) > 0
 		doubtful = doubtful || !proven && o.Drained

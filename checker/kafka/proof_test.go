@@ -77,14 +77,23 @@ func (o *oracle) shown(u use) use {
 }
 
 // withOffsets returns the send of an unseen message. If a later send of its call was polled, it
-// also returns the uses whose offsets show that the last such message precedes the unseen one.
+// also returns the uses with the offsets of the unseen message, of the last such send, and of the
+// message that proves the commit.
 func (o *oracle) withOffsets(send use) []use {
-	later := o.laterSends(send.record)
+	later := o.polledSuccessors(send.record)
 	if len(later) == 0 {
 		return []use{send}
 	}
-	last := later[len(later)-1].record
-	return []use{send, o.at(send.record, slices.Max(o.offsets(send.record)))[0], o.at(last, o.offsets(last)[0])[0]}
+	uses, others := []use{send, o.at(send.record, slices.Max(o.offsets(send.record)))[0]}, []use{later[len(later)-1]}
+	if !send.by.ok() {
+		others = append(others, o.polls(func(v use) bool { return o.sender(v.record) == send.by })[0])
+	}
+	for _, u := range others {
+		if offsets := o.offsets(u.record); len(offsets) > 0 {
+			uses = append(uses, o.at(u.record, offsets[0])[0])
+		}
+	}
+	return uses
 }
 
 // proveMessages notes the proofs of the anomalies of single messages and offsets.
@@ -99,7 +108,7 @@ func (o *oracle) proveMessages() {
 		case u.send && len(polls) > 0:
 			o.prove("G1a", polls[:1])
 		case u.send && o.lost(u.record) && !o.passed(u.record):
-			successors := o.polledSuccessors(u.record)
+			successors := o.successorsInLog(u.record)
 			poll := o.polls(func(v use) bool { return v.same(successors[len(successors)-1].record) })[0]
 			o.prove("lost-write", []use{u, poll})
 			o.prove("unseen", []use{u, poll})

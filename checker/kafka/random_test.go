@@ -129,7 +129,7 @@ func judge(t *testing.T, r *rand.Rand, requests []*request, seen map[string]int)
 	compareStats(t, o, got)
 	for _, a := range slices.Concat(got.Anomalies, got.Permitted) {
 		checkertest.CheckAnomaly(t, got, a, h)
-		if !reproduce(t, opts, h, got, a) {
+		if !reproduce(t, o, h, got, a) {
 			seen["impure"]++
 		}
 		seen["anomaly"]++
@@ -212,7 +212,7 @@ func compareStats(t *testing.T, o *oracle, got checker.Result) {
 
 // reproduce checks that an anomaly's excerpt has its kind, and so do its calls unchanged. It
 // reports whether the excerpt has only kinds that r has.
-func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result, a checker.Anomaly) (pure bool) {
+func reproduce(t *testing.T, o *oracle, h histories.History, r checker.Result, a checker.Anomaly) (pure bool) {
 	var whole []histories.Op
 	for i, op := range h.All() {
 		if slices.Contains(a.Ops, i) || slices.Contains(a.Ops, h.Pair(i)) {
@@ -224,18 +224,18 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 	}
 	for n, ops := range [][]histories.Op{a.Excerpt, whole} {
 		cut := checkertest.History(t, ops)
-		got := New(opts).Check(t.Context(), cut)
+		got := New(o.Options).Check(t.Context(), cut)
 		found := counts(got)
 		if n == 0 {
 			pure = !slices.ContainsFunc(slices.Collect(maps.Keys(found)), func(kind string) bool { return counts(r)[kind] == 0 })
 		}
 		// Without the messages that contest its offsets, a cycle may have a stronger one beside it.
 		// So it may if unchanged calls have a duplicate without its lowest offset.
-		stronger := opts.WWDeps && a.Steps != nil && (counts(r)["inconsistent-offsets"] > 0 || n == 1 && counts(r)["duplicate"] > 0) &&
+		stronger := o.WWDeps && a.Steps != nil && (counts(r)["inconsistent-offsets"] > 0 || n == 1 && counts(r)["duplicate"] > 0) &&
 			slices.ContainsFunc(got.Permitted, func(a checker.Anomaly) bool { return a.Steps != nil })
 		// Without the lowest offset of a duplicate, a message of unknown outcome may be lost instead of unseen.
 		// Unchanged calls may leave that loss in doubt, if one of unknown outcome has polled the message.
-		stronger = stronger || a.Kind == "unseen" && counts(r)["duplicate"] > 0 && (found["lost-write"] > 0 || n == 1 && hasLossInDoubt(t, cut))
+		stronger = stronger || a.Kind == "unseen" && counts(r)["duplicate"] > 0 && (found["lost-write"] > 0 || n == 1 && o.hasLossInDoubt(a))
 		// An unchanged sender may have a poll without a result, which the excerpt leaves out.
 		doubted := n == 1 && (a.Kind == "unseen" || a.Kind == "lost-write") && slices.ContainsFunc(slices.Collect(cut.Spans()), func(s histories.Span) bool {
 			last := s.End
@@ -251,18 +251,12 @@ func reproduce(t *testing.T, opts Options, h histories.History, r checker.Result
 	return pure
 }
 
-// hasLossInDoubt reports whether polls have passed a committed message that only calls with an unproven commit returned.
-func hasLossInDoubt(t *testing.T, h histories.History) bool {
-	a := &analysis{Findings: checker.Find(declareKafka()), h: h, cases: map[string]*cases{}}
-	if err := a.read(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	a.commit()
-	a.buildLogs()
-	furthest, blind := a.furthest(), a.findBlindSpots()
-	return slices.ContainsFunc(a.messages, func(m message) bool {
-		far := furthest[m.key]
-		return m.send != none && m.poll == none && blind.returnedInDoubt(m) && m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset
+// hasLossInDoubt reports whether, among the calls of an anomaly alone, polls have passed a committed
+// message of its key that only calls with an unproven commit returned.
+func (o *oracle) hasLossInDoubt(a checker.Anomaly) bool {
+	alone := newOracle(filter(o.requests, func(q *request) bool { return slices.Contains(a.Ops, max(q.begin, q.end)) }), o.Options)
+	return slices.ContainsFunc(alone.uses, func(u use) bool {
+		return u.send && fmt.Sprint(u.key) == a.Key && alone.committed(u.by) && alone.overtaken(u.record) && alone.returnedInDoubt(u.record)
 	})
 }
 

@@ -108,12 +108,13 @@ func (a *analysis) judgeUnpolled() {
 	}
 }
 
-// successors are sends that follow a message in its call, have its key, and whose own messages a
-// committed call polled. Each field is the last such send, or none.
+// A successor of a message is a later send of the same call and key, whose message a committed call polled.
+// Each field of successors is a send, or none.
 type successors struct {
-	any int32
-	// inLog follows the message in the log too, since the sends of a call enter the log in their order.
-	// It is never a send whose offset can be compared with that of the message, since offsets take precedence.
+	// inCall is the last successor.
+	inCall int32
+	// inLog is the last successor that lacks an offset, or inCall if the message lacks one. It follows the message
+	// in the log, since the sends of a call enter the log in their order. Two known offsets give the order themselves.
 	inLog int32
 }
 
@@ -130,7 +131,7 @@ func (a *analysis) findSuccessors() []successors {
 		if last.call != it.call {
 			*last = lastSends{it.call, none, none}
 		}
-		all[it.message] = successors{any: last.polled, inLog: last.withoutOffset}
+		all[it.message] = successors{inCall: last.polled, inLog: last.withoutOffset}
 		if m.last == none {
 			all[it.message].inLog = last.polled
 		}
@@ -147,10 +148,18 @@ func (a *analysis) findSuccessors() []successors {
 // unseenWitness returns the witness of a message that no poll has passed. If the message has a successor,
 // then only their offsets show that the log has them in reverse order. Without these, the message would look lost.
 func (a *analysis) unseenWitness(send int32, s successors) witness {
-	if s.any == none {
-		return a.witness(send)
+	w := a.witness(send)
+	if s.inCall == none {
+		return w
 	}
-	return a.witness(send, a.messages[a.items[send].message].last, a.messages[a.items[s.any].message].first)
+	a.add(&w, a.messages[a.items[send].message].last)
+	// The poll that proves the commit may bring another successor into the witness.
+	for _, other := range []int32{s.inCall, a.calls[a.items[send].call].proof} {
+		if other != none && a.messages[a.items[other].message].first != none {
+			a.add(&w, a.messages[a.items[other].message].first)
+		}
+	}
+	return w
 }
 
 func (a *analysis) reportUnseen(send int32, s successors) {

@@ -59,7 +59,7 @@ func (o *oracle) lost(r record) bool {
 func (o *oracle) overtaker(r record) use {
 	var furthest record
 	if !o.passed(r) {
-		successors := o.polledSuccessors(r)
+		successors := o.successorsInLog(r)
 		furthest = successors[len(successors)-1].record
 	} else {
 		offset := none
