@@ -23,7 +23,7 @@ type valuesLog struct {
 	ops    []int   // by value: 1 + the index of the deliver record, or 0
 }
 
-const uncomparedReads = "whether reads agree with deliveries at the nodes that recorded nothing"
+const uncomparedReads = "whether reads agree with deliveries, if a read names no node or its node recorded nothing"
 
 // compare judges the answers to the clients of h, whose operations are in c.
 func (g *group) compare(h histories.History, c *clientLogs) {

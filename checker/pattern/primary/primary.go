@@ -236,7 +236,7 @@ func (p *check) promotes(i int) bool {
 // writes the roles, and package record does not declare them.
 func (p *check) term(i int) uint64 {
 	if p.h.F(i) == "promote" {
-		return recordreader.Again[record.PrimaryPromote](p.reader, i).Term // read reports the error
+		return recordreader.Again[record.PrimaryPromote](p.reader, i).Term // the method read returns the error for a repeated field
 	}
 	term, _ := records.Optional(p.Findings, i, "term", jsontext.Field(p.h.Value(i), "term"))
 	return uint64(term)
