@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/histories"
 )
@@ -99,7 +100,7 @@ func (h hearing) failf(format string, args ...any) {
 }
 
 // expect fails the test unless the verdict says whether the models hold. It may be Vacuous if no
-// read returned the write of another session.
+// read returned the write of another session, or if writes have ceased to arrive.
 func (h hearing) expect(holds bool) {
 	h.Helper()
 	switch v := h.result.Verdict; {
@@ -107,7 +108,7 @@ func (h hearing) expect(holds bool) {
 		h.failf("false alarm")
 	case v != checker.Invalid && !holds:
 		h.failf("miss")
-	case v == checker.Unknown, v == checker.Vacuous && communicates(h.calls):
+	case v == checker.Unknown, v == checker.Vacuous && communicates(h.calls) && !(strings.Contains(h.result.Why, "only lags") && h.stalls()):
 		h.failf("no verdict")
 	}
 }
@@ -118,6 +119,34 @@ func communicates(calls []call) bool {
 			happened := w.outcome == histories.OK || w.outcome == histories.Info && w.value != 0
 			return w.write && happened && w.session != r.session && w.key == r.key && w.value == r.value
 		})
+	})
+}
+
+// stalls reports whether some process missed spread.Enough writes of other processes, all of them later
+// than each such write that it has read. It also tries all processes together as one reader.
+func (h hearing) stalls() bool {
+	calls, spans := h.notation.calls(h.T, h.history), slices.Collect(h.history.Spans())
+	process := func(i int) histories.Process { return h.history.Process(spans[i].Begin) }
+	stallsFor := func(isReader func(i int) bool) bool {
+		missed := 0
+		for w, write := range calls {
+			arrived, wasDue := false, false
+			for r, read := range calls {
+				if write.write && !read.write && read.outcome == histories.OK && read.key == write.key && isReader(r) && process(r) != process(w) {
+					arrived = arrived || read.value == write.value
+					wasDue = wasDue || write.outcome == histories.OK && spans[w].End < spans[r].Begin
+				}
+			}
+			if arrived {
+				missed = 0
+			} else if wasDue {
+				missed++
+			}
+		}
+		return missed >= spread.Enough
+	}
+	return stallsFor(func(int) bool { return true }) || slices.ContainsFunc(spans, func(s histories.Span) bool {
+		return stallsFor(func(r int) bool { return process(r) == h.history.Process(s.Begin) })
 	})
 }
 
