@@ -105,7 +105,7 @@ func TestReplacementByRename(t *testing.T) {
 			fd := r.synced("tmp", "")
 			r.write(fd, []byte("ne?"), 0)
 			mem := r.mapped(fd, []byte("w"), 2)
-			r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unix.Munmap(mem)))
+			r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unmap(fd, mem)))
 			lost := r.powerLoss().Files
 			r.want("f", want)
 			named := len(lost) == 1 && lost[0].Path == "f" && lost[0].Renamed

@@ -37,7 +37,7 @@ func TestAnySyncCommitsARename(t *testing.T) {
 	clean, fd := r.synced("clean", ""), r.synced("tmp", "")
 	r.write(fd, []byte("ne?"), 0)
 	mem := r.mapped(fd, []byte("w"), 2)
-	r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unix.Munmap(mem), pwrite(fd, "later", 1), unix.Fdatasync(clean)))
+	r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unmap(fd, mem), pwrite(fd, "later", 1), unix.Fdatasync(clean)))
 	r.powerLoss()
 	r.want("f", "new")
 }
