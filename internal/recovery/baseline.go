@@ -144,7 +144,7 @@ func (b baseline) moved(c class, now sample) float64 {
 	for _, cell := range now.cells {
 		past, present := b.ratios[cell], now.ratios[cell]
 		if past.all == 0 { // the node may have been one of those that refused
-			past = ratio{worst * attemptsMin, attemptsMin}
+			past = ratio{max(worst, b.worstAt(cell)) * attemptsMin, attemptsMin}
 		}
 		switch {
 		case cell.class != c:
@@ -158,6 +158,17 @@ func (b baseline) moved(c class, now sample) float64 {
 		return 0
 	}
 	return gained / max(gained, lost)
+}
+
+// worstAt returns the greatest share of failures that the node of a cell had in any class that writes, if the
+// cell's class writes, or else in any that only reads. A replica that refused one kind of write would have refused the others.
+func (b baseline) worstAt(cell scope) (worst float64) {
+	for _, other := range b.cells {
+		if other.node == cell.node && other.readOnly == cell.readOnly {
+			worst = max(worst, b.ratios[other].share())
+		}
+	}
+	return worst
 }
 
 // expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell

@@ -300,6 +300,42 @@ func TestFailoverToANodeWithoutAPast(t *testing.T) {
 	}
 }
 
+// Only the former leader n1 got a delete before the fault. Its successor's earlier refusals of another class must suffice.
+func TestFailoverOfARareClass(t *testing.T) {
+	deletes := class{f: "delete"}
+	for refused, want := range map[class]float64{{f: "write"}: 1, {f: "read", readOnly: true}: 0} {
+		var before, after []call
+		for range 20 {
+			before = append(before, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.OK}, call{scope: scope{class: refused, node: "n2"}, outcome: histories.Fail})
+			after = append(after, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.Fail}, call{scope: scope{class: deletes, node: "n2"}, outcome: histories.OK})
+		}
+		failed := func(c call) bool { return c.outcome != histories.OK }
+		if got := baselineOf(before, failed).expected(scope{class: deletes, node: "n1"}, sampleOf(after, failed)).share(); got != want {
+			t.Errorf("n2 refused each %s: n1 may refuse %.2f of its deletes, want %v", refused.f, got, want)
+		}
+	}
+}
+
+func TestRoundsCompareAllClassesTogether(t *testing.T) {
+	type counts = map[string][2]float64 // failed and all canaries, by class
+	for name, c := range map[string]struct {
+		first, second counts
+		loss          bool
+	}{
+		"no class proves it alone": {counts{"a": {0, 12}, "b": {0, 12}, "c": {0, 12}}, counts{"a": {9, 12}, "b": {9, 12}, "c": {9, 12}}, true},
+		"another mix of classes":   {counts{"a": {18, 20}, "b": {0, 200}}, counts{"a": {180, 200}, "b": {0, 20}}, false},
+		"a new class":              {counts{"a": {0, 100}}, counts{"a": {0, 10}, "b": {90, 100}}, false},
+	} {
+		var rounds Rounds
+		compare := func(n counts) string {
+			return rounds.Compare(Load{}, checker.Result{Parts: []checker.Result{{Checker: Declaration().Name, Stats: map[string]any{byClassStat: n}}}})
+		}
+		if loss := compare(c.first) + compare(c.second); (loss != "") != c.loss {
+			t.Errorf("%s: %q", name, loss)
+		}
+	}
+}
+
 func TestDifferenceOfRatios(t *testing.T) {
 	for _, c := range []struct {
 		a, b ratio

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
@@ -41,8 +42,14 @@ type roundsPast struct {
 	loads []Load
 }
 
-// Compare adds the result of a valid round, or returns a sentence about a loss of service in it. That is a class of
-// which most canaries failed, and provably more than in any earlier round, although the load was no heavier.
+// bore reports whether an earlier round had at least the load l.
+func (p roundsPast) bore(l Load) bool {
+	return slices.ContainsFunc(p.loads, func(earlier Load) bool { return l.Rate <= earlier.Rate && l.Clients <= earlier.Clients })
+}
+
+// Compare adds the result of a valid round, or returns a sentence about a loss of service in it. In such a round, most
+// canaries failed, and provably more than in any earlier round, although the load was no heavier. Compare
+// applies that rule to each class, and to all classes together.
 func (s *Rounds) Compare(l Load, r checker.Result) (loss string) {
 	if s.past == nil {
 		s.past = map[[2]string]roundsPast{}
@@ -53,21 +60,43 @@ func (s *Rounds) Compare(l Load, r checker.Result) (loss string) {
 			_ = json.Unmarshal(histories.Encode(part.Stats[byClassStat]), &counts) // a run without canaries has none
 		}
 	}
-	for _, class := range slices.Sorted(maps.Keys(counts)) {
-		now, past := ratio{counts[class][0], counts[class][1]}, s.past[[2]string{l.Kind, class}]
-		borne := slices.ContainsFunc(past.loads, func(earlier Load) bool { return l.Rate <= earlier.Rate && l.Clients <= earlier.Clients })
-		if borne && now.share() > max(0.5, past.worst.tolerated()) && now.differs(past.worst, proven) {
-			return fmt.Sprintf("%.0f of its last %.0f %s failed, against %.0f of %.0f in the worst earlier rounds", now.failed, now.all, class, past.worst.failed, past.worst.all)
-		}
+	if loss := s.loss(l, counts); loss != "" {
+		return loss
+	}
+	for class, n := range counts { // the order makes no difference
+		now, past := ratio{n[0], n[1]}, s.past[[2]string{l.Kind, class}]
 		if !now.differs(past.worst, likely) {
 			past.worst = past.worst.plus(now)
 		} else if now.share() > past.worst.share() {
 			past.worst = now
 		}
-		if !borne {
+		if !past.bore(l) {
 			past.loads = append(past.loads, l)
 		}
 		s.past[[2]string{l.Kind, class}] = past
+	}
+	return ""
+}
+
+// loss returns the sentence of Compare for a round with these counts, or "".
+func (s *Rounds) loss(l Load, counts map[string][2]float64) string {
+	isLoss := func(now, past ratio) bool {
+		return now.share() > max(0.5, past.tolerated()) && now.differs(past, proven)
+	}
+	// The mix of classes may change between rounds, so each class adds its past in proportion to its canaries.
+	all, usualFailures, pastPerCanary := ratio{}, 0.0, math.Inf(1)
+	for _, class := range slices.Sorted(maps.Keys(counts)) {
+		now, past := ratio{counts[class][0], counts[class][1]}, s.past[[2]string{l.Kind, class}]
+		if !past.bore(l) {
+			continue
+		}
+		if isLoss(now, past.worst) {
+			return fmt.Sprintf("%.0f of its last %.0f %s failed, against %.0f of %.0f in the worst earlier rounds", now.failed, now.all, class, past.worst.failed, past.worst.all)
+		}
+		all, usualFailures, pastPerCanary = all.plus(now), usualFailures+now.all*past.worst.share(), min(pastPerCanary, past.worst.all/now.all)
+	}
+	if all.all > 0 && isLoss(all, ratio{usualFailures * pastPerCanary, all.all * pastPerCanary}) {
+		return fmt.Sprintf("%.0f of its last %.0f requests failed, where the worst earlier rounds suggest %.0f", all.failed, all.all, usualFailures)
 	}
 	return ""
 }

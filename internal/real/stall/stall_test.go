@@ -64,3 +64,17 @@ func TestTooFewRequestsForTheTestOfRecoveryAreNoStall(t *testing.T) {
 		}
 	}
 }
+
+// A checker that wants 20 commits is vacuous at a healthy store if a few of 21 attempts fail.
+func TestFailedWritesOfALightRoundAreNoStall(t *testing.T) {
+	for _, c := range []struct {
+		succeeded, failed int
+		want              bool
+	}{{16, 5, false}, {writesMin, 5, true}, {16, operationsMin - 16, true}} {
+		r := round(t, 30, "transfer", c.succeeded, c.failed)
+		r.Parts = append(r.Parts, checker.Result{Checker: "bank", Verdict: checker.Vacuous})
+		if got := (Baseline{}).StoodStill(r); got != c.want {
+			t.Errorf("%d successes and %d failures: got %t", c.succeeded, c.failed, got)
+		}
+	}
+}
