@@ -26,10 +26,10 @@ func (p Params) pause(past rounds.Past) time.Duration {
 // nearLimit reports whether the last fifth of the time for the rounds has begun.
 func (p Params) nearLimit(past rounds.Past) bool { return past.Waited >= p.CatchUpLimit*4/5 }
 
-// overdue reports whether missing data counts as lost, given the time of the latest arrival. A system that works
-// off a backlog is never overdue, and one that pauses has most of the time limit to go on.
+// overdue reports whether data that the next round lacks counts as lost, given the time of the latest arrival. That round
+// must follow the pause. A system that works off a backlog is never overdue, and one that pauses has most of the time limit to go on.
 func (p Params) overdue(past rounds.Past, arrived histories.Time) bool {
-	return p.nearLimit(past) && past.Now >= arrived.Add(p.Recovery)
+	return p.nearLimit(past) && past.Now.Add(p.pause(past)) >= arrived.Add(p.Recovery)
 }
 
 // marked returns the round with the marks of package catchup on its operations.

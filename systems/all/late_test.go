@@ -67,10 +67,15 @@ func eachLagging(t *testing.T, slowdown float64, test func(*testing.T, subject, 
 			return
 		}
 		s.Recovery = 0
-		test(t, s, behaviour{replica: entry.replica, arrives: func(written histories.Time) histories.Time {
-			return max(written, histories.Time(slowdown*float64(min(written, histories.Time(s.TimeLimit)))))
-		}})
+		test(t, s, s.withBacklog(entry.replica, slowdown))
 	})
+}
+
+// withBacklog returns a store whose replicas take slowdown times as long as the load of s for its writes.
+func (s subject) withBacklog(replica func(histories.Op) string, slowdown float64) behaviour {
+	return behaviour{replica: replica, arrives: func(written histories.Time) histories.Time {
+		return max(written, histories.Time(slowdown*float64(min(written, histories.Time(s.TimeLimit)))))
+	}}
 }
 
 // The load takes 6 s, so its last write arrives 5 s after the recovery time.
@@ -127,6 +132,15 @@ func TestLossBesideABacklog(t *testing.T) {
 			t.Errorf("%v, want %s", o, kind)
 		}
 	})
+}
+
+// With this seed, the recovery time after the last arrival ends during the pause before the last reads.
+func TestReadsAfterAPauseAreOverdue(t *testing.T) {
+	s := subjectOf(anySystem(), "idempotency", "", 2)
+	s.Recovery = 0
+	if o := s.run(t, s.withBacklog(atView, outlastsRecovery).withLoss()); !o.has("lost-acknowledged-effect") {
+		t.Error(o)
+	}
 }
 
 func TestLossIsReportedWithoutTheBacklog(t *testing.T) {
