@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -41,8 +42,8 @@ var ailments = []ailment{
 // suffer runs s at a store that has the ailment from the end of the main phase until a time. So the main
 // phase has no sign of it.
 func (s subject) suffer(t *testing.T, a ailment, until time.Duration) outcome {
-	s.Rate, s.TimeLimit = 150, 3*time.Second // enough operations before the first fault
-	if s.Workload == "compact" {             // it has too few writes for a comparison in so short a run
+	s.Rate, s.TimeLimit = max(s.Rate, 150), 3*time.Second // enough operations before the first fault
+	if s.Workload == "compact" {                          // it has too few writes for a comparison in so short a run
 		s.ReadShare = new(0.5)
 	}
 	r := rand.New(rand.NewPCG(s.Seed, 3))
@@ -98,6 +99,9 @@ func TestConflictsAreComparedWithThePast(t *testing.T) {
 			t.Errorf("only after the faults: %v", o)
 		}
 		s.Rate *= 4
+		if s.Workload == "cas" { // one cas must succeed, and about one in 70 finds its value if most writes fail
+			s.TimeLimit *= 4
+		}
 		r := rand.New(rand.NewPCG(s.Seed, 4))
 		always := func(op histories.Op) bool { return contended.strikes(op, r) }
 		o := s.run(t, behaviour{answer: answering(contended.outcome, contended.err, always)})
@@ -182,6 +186,9 @@ func TestFailoverToAReplicaIsRecovery(t *testing.T) {
 func TestOverloadDoesNotExcuseAnObjectThatIsGone(t *testing.T) {
 	gone := ailment{outcome: histories.Fail, err: string(system.Gone), strikes: everything}
 	eachSubject(t, func(t *testing.T, s subject) {
+		if slices.Contains(s.Variants, variant.ManyKeys) { // only a key that the load has used is known to have existed
+			s.Rate = 600
+		}
 		if o := overloaded(t, s.suffer(t, gone, time.Hour)); !o.has("lost-object") {
 			t.Errorf("gone for good: %v", o)
 		}
