@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -117,6 +118,9 @@ func transcript(t *testing.T, line string) string {
 	words := strings.Fields(line)[1:]
 	if strings.ContainsAny(line, `'"|>#*`) {
 		t.Fatalf("%s: the test knows no shell syntax", line)
+	}
+	if len(words) > 0 && words[0] == "explore" && !slices.Contains(words, "--for") {
+		words = append(words, "--for", "0") // the result must not depend on the machine's speed
 	}
 	var out screenText
 	if code := execute(words, &out, &out); code == exitUsage || code == exitFailed {
