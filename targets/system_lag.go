@@ -18,18 +18,19 @@ import (
 const catchUpPause = 100 * time.Millisecond
 
 // pause returns the time before the next round of reads. It grows, since each read may return much.
+// Near the time limit it shrinks again, so that a round of overdue reads can still begin.
 func (p Params) pause(past rounds.Past) time.Duration {
 	const pauseMax = 2 * time.Second
-	return max(catchUpPause, min(past.Waited/8, p.CatchUpLimit/20, pauseMax))
+	return max(catchUpPause, min(past.Waited/8, p.CatchUpLimit/20, pauseMax, (p.CatchUpLimit-past.Waited)/2))
 }
 
 // nearLimit reports whether the last fifth of the time for the rounds has begun.
 func (p Params) nearLimit(past rounds.Past) bool { return past.Waited >= p.CatchUpLimit*4/5 }
 
-// overdue reports whether data that the next round lacks counts as lost, given the time of the latest arrival. That round
-// must follow the pause. A system that works off a backlog is never overdue, and one that pauses has most of the time limit to go on.
+// overdue reports whether missing data counts as lost, given the time of the latest arrival. A system that works
+// off a backlog is never overdue, and one that pauses has most of the time limit to go on.
 func (p Params) overdue(past rounds.Past, arrived histories.Time) bool {
-	return p.nearLimit(past) && past.Now.Add(p.pause(past)) >= arrived.Add(p.Recovery)
+	return p.nearLimit(past) && past.Now >= arrived.Add(p.Recovery)
 }
 
 // marked returns the round with the marks of package catchup on its operations.

@@ -134,8 +134,8 @@ func TestLossBesideABacklog(t *testing.T) {
 	})
 }
 
-// With this seed, the recovery time after the last arrival ends during the pause before the last reads.
-func TestReadsAfterAPauseAreOverdue(t *testing.T) {
+// With this seed, the data is overdue less than one usual pause before the time limit.
+func TestOverdueReadsBeginBeforeTheLimit(t *testing.T) {
 	s := subjectOf(anySystem(), "idempotency", "", 2)
 	s.Recovery = 0
 	if o := s.run(t, s.withBacklog(atView, outlastsRecovery).withLoss()); !o.has("lost-acknowledged-effect") {
