@@ -144,7 +144,7 @@ func (b baseline) moved(c class, now sample) float64 {
 	for _, cell := range now.cells {
 		past, present := b.ratios[cell], now.ratios[cell]
 		if past.all == 0 { // the node may have been one of those that refused
-			past = ratio{max(worst, b.worstAt(cell)) * attemptsMin, attemptsMin}
+			past = ratio{max(worst, b.similarShare(cell)) * attemptsMin, attemptsMin}
 		}
 		switch {
 		case cell.class != c:
@@ -160,15 +160,19 @@ func (b baseline) moved(c class, now sample) float64 {
 	return gained / max(gained, lost)
 }
 
-// worstAt returns the greatest share of failures that the node of a cell had in any class that writes, if the
-// cell's class writes, or else in any that only reads. A replica that refused one kind of write would have refused the others.
-func (b baseline) worstAt(cell scope) (worst float64) {
+// similarShare returns the share of failures at the node of a cell, among all classes with the cell's value of readOnly.
+// A replica that refused one kind of write would have refused the others. The result is 0 if the calls are too few.
+func (b baseline) similarShare(cell scope) float64 {
+	var similar ratio
 	for _, other := range b.cells {
 		if other.node == cell.node && other.readOnly == cell.readOnly {
-			worst = max(worst, b.ratios[other].share())
+			similar = similar.plus(b.ratios[other])
 		}
 	}
-	return worst
+	if similar.all < attemptsMin {
+		return 0
+	}
+	return similar.share()
 }
 
 // expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell

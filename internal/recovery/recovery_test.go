@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -303,15 +304,20 @@ func TestFailoverToANodeWithoutAPast(t *testing.T) {
 // Only the former leader n1 got a delete before the fault. Its successor's earlier refusals of another class must suffice.
 func TestFailoverOfARareClass(t *testing.T) {
 	deletes := class{f: "delete"}
-	for refused, want := range map[class]float64{{f: "write"}: 1, {f: "read", readOnly: true}: 0} {
-		var before, after []call
+	for _, c := range []struct {
+		refused class
+		times   int
+		want    float64
+	}{{class{f: "write"}, attemptsMin, 1}, {class{f: "write"}, attemptsMin - 1, 0}, {class{f: "read", readOnly: true}, 20, 0}} {
+		before := slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: histories.Fail}}, c.times)
+		var after []call
 		for range 20 {
-			before = append(before, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.OK}, call{scope: scope{class: refused, node: "n2"}, outcome: histories.Fail})
+			before = append(before, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.OK})
 			after = append(after, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.Fail}, call{scope: scope{class: deletes, node: "n2"}, outcome: histories.OK})
 		}
 		failed := func(c call) bool { return c.outcome != histories.OK }
-		if got := baselineOf(before, failed).expected(scope{class: deletes, node: "n1"}, sampleOf(after, failed)).share(); got != want {
-			t.Errorf("n2 refused each %s: n1 may refuse %.2f of its deletes, want %v", refused.f, got, want)
+		if got := baselineOf(before, failed).expected(scope{class: deletes, node: "n1"}, sampleOf(after, failed)).share(); got != c.want {
+			t.Errorf("n2 refused %d× %s: n1 may refuse %.2f of its deletes, want %v", c.times, c.refused.f, got, c.want)
 		}
 	}
 }

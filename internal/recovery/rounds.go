@@ -42,8 +42,8 @@ type roundsPast struct {
 	loads []Load
 }
 
-// bore reports whether an earlier round had at least the load l.
-func (p roundsPast) bore(l Load) bool {
+// hadLoad reports whether an earlier round had at least the load l.
+func (p roundsPast) hadLoad(l Load) bool {
 	return slices.ContainsFunc(p.loads, func(earlier Load) bool { return l.Rate <= earlier.Rate && l.Clients <= earlier.Clients })
 }
 
@@ -70,7 +70,7 @@ func (s *Rounds) Compare(l Load, r checker.Result) (loss string) {
 		} else if now.share() > past.worst.share() {
 			past.worst = now
 		}
-		if !past.bore(l) {
+		if !past.hadLoad(l) {
 			past.loads = append(past.loads, l)
 		}
 		s.past[[2]string{l.Kind, class}] = past
@@ -84,10 +84,11 @@ func (s *Rounds) loss(l Load, counts map[string][2]float64) string {
 		return now.share() > max(0.5, past.tolerated()) && now.differs(past, proven)
 	}
 	// The mix of classes may change between rounds, so each class adds its past in proportion to its canaries.
+	// The class with the least past for each canary limits the size of that sample.
 	all, usualFailures, pastPerCanary := ratio{}, 0.0, math.Inf(1)
 	for _, class := range slices.Sorted(maps.Keys(counts)) {
 		now, past := ratio{counts[class][0], counts[class][1]}, s.past[[2]string{l.Kind, class}]
-		if !past.bore(l) {
+		if !past.hadLoad(l) {
 			continue
 		}
 		if isLoss(now, past.worst) {

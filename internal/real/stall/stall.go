@@ -14,11 +14,11 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// The least numbers of operations that explain no vacuous verdict. With fewer, it may be bad luck.
+// The least numbers of attempts that explain no vacuous verdict. With fewer, it may be bad luck.
 const (
-	ofOneKindMin  = 5   // attempts of a kind of operation that never succeeds
-	writesMin     = 20  // successful writes; a checker needs as many to tell a frozen store from a lagging one
-	operationsMin = 100 // attempts in a round that needs 20 successes, or 20 successful writes
+	ofOneKindMin  = 5   // for a kind of operation that never succeeds
+	writesMin     = 20  // for a checker that sees too little; it needs as many successes to tell a frozen store from a lagging one
+	operationsMin = 100 // for a round that needs 20 successes, or 20 committed transactions with writes
 )
 
 // luckMax is the greatest probability at which a series of failures is not put down to bad luck.
@@ -50,23 +50,27 @@ func (earlier outcomes) rulesOutLuck(round outcomes) bool {
 // StoodStill reports whether the result of a vacuous round shows that the system stood still. Each reason for that
 // verdict does, with two exceptions: too few attempts, and a kind of operation that the system has never served.
 func (b Baseline) StoodStill(r checker.Result) bool {
-	all, updates, writes := 0, 0, 0 // writes counts only successes
+	all, successfulWrites, transactions := 0, 0, 0
+	expectedWrites := 0.0 // the number that would have succeeded at the rates of earlier rounds
 	for f, n := range operations(r) {
 		attempts := n.attempts()
 		all += attempts
 		switch {
 		case n.OK == 0 && b[f].rulesOutLuck(n):
 			return true
-		case f == "txn": // it may only read
-			updates += attempts
+		case f == "txn":
+			transactions = attempts
 		case !gen.ReadOnly(gen.Op{F: f}):
-			updates, writes = updates+attempts, writes+n.OK
+			successfulWrites += n.OK
+			expectedWrites += float64(attempts*b[f].OK) / float64(max(1, b[f].attempts()))
 		}
 	}
 	if all >= operationsMin && slices.ContainsFunc(r.Anomalies, tooFewSuccesses) {
 		return true
 	}
-	return (writes >= writesMin || updates >= operationsMin) && sawTooLittle(r)
+	// Bad luck hardly halves the number of successes.
+	enough := successfulWrites >= writesMin || expectedWrites >= 2*writesMin || transactions >= operationsMin
+	return enough && sawTooLittle(r)
 }
 
 func tooFewSuccesses(a checker.Anomaly) bool {

@@ -70,10 +70,12 @@ func TestFailedWritesOfALightRoundAreNoStall(t *testing.T) {
 	for _, c := range []struct {
 		succeeded, failed int
 		want              bool
-	}{{16, 5, false}, {writesMin, 5, true}, {16, operationsMin - 16, true}} {
+	}{{16, 5, false}, {writesMin, 5, true}, {1, 2*writesMin - 1, true}} {
+		b := Baseline{}
+		b.Add(round(t, 30, "transfer", 100, 0))
 		r := round(t, 30, "transfer", c.succeeded, c.failed)
 		r.Parts = append(r.Parts, checker.Result{Checker: "bank", Verdict: checker.Vacuous})
-		if got := (Baseline{}).StoodStill(r); got != c.want {
+		if got := b.StoodStill(r); got != c.want {
 			t.Errorf("%d successes and %d failures: got %t", c.succeeded, c.failed, got)
 		}
 	}
