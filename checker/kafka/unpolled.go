@@ -108,8 +108,8 @@ func (a *analysis) judgeUnpolled() {
 	}
 }
 
-// A successor of a message is a later send of the same call and key, whose message a committed call polled.
-// Each field of successors is a send, or none.
+// successors are later sends with the same call and key as a message, whose own messages a committed call polled.
+// Each field is such a send, or none.
 type successors struct {
 	// inCall is the last successor.
 	inCall int32

@@ -46,46 +46,61 @@ func SplitQueue(h histories.History, put, take string) string {
 	return ""
 }
 
-// deliveries returns those between named nodes, in the order of their puts. Several puts may have the
-// same value. A take then gets an element of its own node, as long as that node has one left.
+// A supply has the puts of one value at one node.
+type supply struct {
+	node   string
+	latest int // index of the latest put
+	left   int // number of puts that have neither failed nor been taken
+}
+
+// deliveries returns the deliveries between named nodes, in the order of their puts.
 func deliveries(h histories.History, put, take string) (all []delivery) {
 	type element struct {
 		key   int
 		value string
 	}
-	// A supply has the puts of an element at one node.
-	type supply struct {
-		node         string
-		latest, left int // index of the latest put; number of puts that no take at this node has used
-	}
 	supplies := map[element][]supply{}
 	for i := range h.Len() {
-		isPut, isTake := h.F(i) == put && h.Type(i) == histories.Invoke, h.F(i) == take && h.Type(i) == histories.OK
-		if h.Node(i) == "" || !isPut && !isTake {
+		node, isPut := h.Node(i), h.F(i) == put
+		if node == "" || !isPut && h.F(i) != take {
 			continue
 		}
-		e, node := element{h.KeyID(i), string(h.Value(i))}, h.Node(i)
+		e := element{h.KeyID(i), string(h.Value(i))}
 		byNode := supplies[e]
 		own := slices.IndexFunc(byNode, func(s supply) bool { return s.node == node })
 		switch {
-		case isPut && own < 0:
+		case isPut && h.Type(i) == histories.Invoke && own < 0:
 			supplies[e] = append(byNode, supply{node, i, 1})
-		case isPut:
+		case isPut && h.Type(i) == histories.Invoke:
 			byNode[own].latest = i
 			byNode[own].left++
-		case own >= 0 && (byNode[own].left > 0 || len(byNode) == 1): // a queue may deliver an element again
-			byNode[own].left = max(0, byNode[own].left-1)
-			all = append(all, delivery{byNode[own].latest, i, node, node})
-		case len(byNode) > 0:
-			var other supply
-			for k, s := range byNode {
-				if k != own && s.latest >= other.latest {
-					other = s
-				}
-			}
-			all = append(all, delivery{other.latest, i, other.node, node})
+		case isPut && h.Type(i) == histories.Fail && own >= 0:
+			byNode[own].left--
+		case !isPut && h.Type(i) == histories.OK && len(byNode) > 0:
+			from := &byNode[source(byNode, own)]
+			from.left = max(0, from.left-1)
+			all = append(all, delivery{from.latest, i, from.node, node})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b delivery) int { return a.put - b.put })
 	return all
+}
+
+// source returns the index of the supply that a take uses. own is the index for the take's node, or -1.
+// The take gets an element of its own node if one is left, and else one of another node. If none is left, the
+// queue has delivered an element again, and that counts as coming from the latest put.
+func source(supplies []supply, own int) int {
+	if own >= 0 && supplies[own].left > 0 {
+		return own
+	}
+	latest := 0
+	for k, s := range supplies {
+		if s.left > 0 {
+			return k
+		}
+		if s.latest > supplies[latest].latest {
+			latest = k
+		}
+	}
+	return latest
 }

@@ -109,6 +109,7 @@ func TestSplitQueue(t *testing.T) {
 func TestSplitQueueWithRepeatedValues(t *testing.T) {
 	for steps, split := range map[string]bool{
 		"ea5 eb5 da5 db5":                 true,
+		"ea5 db5 eb5 da5":                 false,
 		"ea5 eb5 db5 db5 eb7 ea7 da7 da7": false,
 	} {
 		s := script{t: t}
