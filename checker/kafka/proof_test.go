@@ -31,8 +31,9 @@ func (o *oracle) prove(kind string, uses []use, others ...*request) {
 			calls = append(append(calls, polls[0].by), o.proof(polls[0].by)...)
 		}
 	}
-	for _, q := range calls {
-		for _, rewind := range filter(calls, func(p *request) bool { return p.seeks && slices.Contains(o.earlier(q), p) }) {
+	named = slices.Clone(calls)
+	for _, q := range named {
+		for _, rewind := range filter(named, func(p *request) bool { return p.seeks && slices.Contains(o.earlier(q), p) }) {
 			if ends := filter(o.earlier(q), func(p *request) bool { return p.reassigns() && p.begin > rewind.begin }); len(ends) > 0 {
 				calls = append(calls, ends[len(ends)-1])
 			}
