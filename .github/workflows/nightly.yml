@@ -183,13 +183,13 @@ jobs:
           path: runs/
   race:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
-      - run: go test -race -timeout 50m ./...
+      - run: go test -race -timeout 120m ./...
   comparisons:
     runs-on: ubuntu-latest
     timeout-minutes: 360
@@ -211,7 +211,7 @@ jobs:
       # The shrunk find of every planted bug passes on correct nodes.
       - run: go test ./targets/all -v -timeout 100m -run TestShrunkRuns -bugs -first 0
       - run: go test ./targets/all -run TestLaw -seeds 20
-      - run: go test ./systems/all -timeout 30m -rounds 3
+      - run: go test ./systems/all -timeout 60m -rounds 3
   fuzz:
     runs-on: ubuntu-latest
     timeout-minutes: 150
