@@ -50,7 +50,7 @@ func (earlier outcomes) rulesOutLuck(round outcomes) bool {
 // StoodStill reports whether the result of a vacuous round shows that the system stood still. Each reason for that
 // verdict does, with two exceptions: too few attempts, and a kind of operation that the system has never served.
 func (b Baseline) StoodStill(r checker.Result) bool {
-	all, successfulWrites, transactions := 0, 0, 0
+	all, attemptedWrites, successfulWrites := 0, 0, 0
 	expectedWrites := 0.0 // the number that would have succeeded at the rates of earlier rounds
 	for f, n := range operations(r) {
 		attempts := n.attempts()
@@ -58,9 +58,10 @@ func (b Baseline) StoodStill(r checker.Result) bool {
 		switch {
 		case n.OK == 0 && b[f].rulesOutLuck(n):
 			return true
-		case f == "txn":
-			transactions = attempts
+		case f == "txn": // a successful transaction need not have written
+			attemptedWrites += attempts
 		case !gen.ReadOnly(gen.Op{F: f}):
+			attemptedWrites += attempts
 			successfulWrites += n.OK
 			expectedWrites += float64(attempts*b[f].OK) / float64(max(1, b[f].attempts()))
 		}
@@ -69,7 +70,7 @@ func (b Baseline) StoodStill(r checker.Result) bool {
 		return true
 	}
 	// Bad luck hardly halves the number of successes.
-	enough := successfulWrites >= writesMin || expectedWrites >= 2*writesMin || transactions >= operationsMin
+	enough := successfulWrites >= writesMin || expectedWrites >= 2*writesMin || attemptedWrites >= operationsMin
 	return enough && sawTooLittle(r)
 }
 

@@ -68,11 +68,11 @@ func TestTooFewRequestsForTheTestOfRecoveryAreNoStall(t *testing.T) {
 // A checker that wants 20 commits is vacuous at a healthy store if a few of 21 attempts fail.
 func TestFailedWritesOfALightRoundAreNoStall(t *testing.T) {
 	for _, c := range []struct {
-		succeeded, failed int
-		want              bool
-	}{{16, 5, false}, {writesMin, 5, true}, {1, 2*writesMin - 1, true}} {
+		earlier, succeeded, failed int
+		want                       bool
+	}{{100, 16, 5, false}, {100, writesMin, 5, true}, {100, 1, 2*writesMin - 1, true}, {0, 16, operationsMin - 16, true}} {
 		b := Baseline{}
-		b.Add(round(t, 30, "transfer", 100, 0))
+		b.Add(round(t, 30, "transfer", c.earlier, 0))
 		r := round(t, 30, "transfer", c.succeeded, c.failed)
 		r.Parts = append(r.Parts, checker.Result{Checker: "bank", Verdict: checker.Vacuous})
 		if got := b.StoodStill(r); got != c.want {
