@@ -160,19 +160,22 @@ func (b baseline) moved(c class, now sample) float64 {
 	return gained / max(gained, lost)
 }
 
-// similarShare returns the share of failures at the node of a cell, among all classes with the cell's value of readOnly.
-// A replica that refused one kind of write would have refused the others. The result is 0 if the calls are too few.
-func (b baseline) similarShare(cell scope) float64 {
-	var similar ratio
+// similarShare returns the share of failures at the node of a cell, among the classes with the cell's value of readOnly.
+// A replica that refused one kind of write would have refused the others. The result is the greatest share of any one
+// class, or of all together. A share counts only if it rests on attemptsMin calls.
+func (b baseline) similarShare(cell scope) (worst float64) {
+	var together ratio
 	for _, other := range b.cells {
-		if other.node == cell.node && other.readOnly == cell.readOnly {
-			similar = similar.plus(b.ratios[other])
+		if r := b.ratios[other]; other.node == cell.node && other.readOnly == cell.readOnly {
+			if together = together.plus(r); r.all >= attemptsMin {
+				worst = max(worst, r.share())
+			}
 		}
 	}
-	if similar.all < attemptsMin {
+	if together.all < attemptsMin {
 		return 0
 	}
-	return similar.share()
+	return max(worst, together.share())
 }
 
 // expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell

@@ -305,11 +305,18 @@ func TestFailoverToANodeWithoutAPast(t *testing.T) {
 func TestFailoverOfARareClass(t *testing.T) {
 	deletes := class{f: "delete"}
 	for _, c := range []struct {
-		refused class
-		times   int
-		want    float64
-	}{{class{f: "write"}, attemptsMin, 1}, {class{f: "write"}, attemptsMin - 1, 0}, {class{f: "read", readOnly: true}, 20, 0}} {
-		before := slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: histories.Fail}}, c.times)
+		refused       class
+		times, served int // calls at n2: of the refused class, and of a write that it served
+		want          float64
+	}{
+		{class{f: "write"}, attemptsMin, 0, 1},
+		{class{f: "write"}, attemptsMin, 90, 1},
+		{class{f: "write"}, attemptsMin - 1, 0, 0},
+		{class{f: "read", readOnly: true}, 20, 0, 0},
+	} {
+		before := slices.Concat(
+			slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: histories.Fail}}, c.times),
+			slices.Repeat([]call{{scope: scope{class: class{f: "compact"}, node: "n2"}, outcome: histories.OK}}, c.served))
 		var after []call
 		for range 20 {
 			before = append(before, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.OK})
