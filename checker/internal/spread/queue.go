@@ -75,7 +75,7 @@ func deliveries(h histories.History, put, take string) (all []delivery) {
 			byNode[own].latest = i
 			byNode[own].left++
 		case isPut && h.Type(i) == histories.Fail && own >= 0:
-			byNode[own].left--
+			byNode[own].left = max(0, byNode[own].left-1)
 		case !isPut && h.Type(i) == histories.OK && len(byNode) > 0:
 			from := &byNode[source(byNode, own)]
 			from.left = max(0, from.left-1)

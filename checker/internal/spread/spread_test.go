@@ -105,16 +105,21 @@ func TestSplitQueue(t *testing.T) {
 	}
 }
 
-// Each step has an operation's initial, its node and its value.
+// Each step has an operation's initial, its node and its value. The initial f stands for a failed enqueue.
 func TestSplitQueueWithRepeatedValues(t *testing.T) {
 	for steps, split := range map[string]bool{
 		"ea5 eb5 da5 db5":                 true,
 		"ea5 db5 eb5 da5":                 false,
+		"fa5 eb5 da5 fb5 ea5 db5":         false,
 		"ea5 eb5 db5 db5 eb7 ea7 da7 da7": false,
 	} {
 		s := script{t: t}
 		for step := range strings.FieldsSeq(strings.Repeat(steps+" ", Enough)) {
-			s.call(histories.Op{F: step[:1], Node: step[1:2], Value: []byte(step[2:])})
+			op, outcome := histories.Op{F: step[:1], Node: step[1:2], Value: []byte(step[2:])}, histories.OK
+			if op.F == "f" {
+				op.F, outcome = "e", histories.Fail
+			}
+			s.add(op, histories.Invoke, outcome)
 		}
 		if why := SplitQueue(s.History(), "e", "d"); (why != "") != split {
 			t.Errorf("%s: %q", steps, why)
