@@ -121,7 +121,9 @@ func TestForeign(t *testing.T) {
 				cfg.Foreign.Writeback = "" // else the cluster does not even start
 			}
 			d := start(t, cfg)
-			d.do("n2", "add", 1)
+			if op := d.do("n2", "add", 1); op.Type != histories.OK { // else a power loss has nothing to discard
+				t.Fatalf("add: %s %s", op.Type, op.Error)
+			}
 			d.unfrozen()
 			for _, f := range append(slices.Concat(oneOfEach, ofConnections), diskFaultAt("n1", nemesis.Params{Shape: "full"})) {
 				if needs[f.Kind] != "" || f.Kind == nemesis.Power || slices.Contains(nemesis.RealKinds, f.Kind) {

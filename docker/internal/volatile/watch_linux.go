@@ -40,6 +40,10 @@ var tripwireNames = []string{".torture-tripwire-0", ".torture-tripwire-1"}
 // onSync is the effect of a detected call. Tests wrap it, since any process on the machine may call sync.
 var onSync = (*fileSystem).syncAll
 
+// IgnoreWholeSyncs makes all disks of this process ignore sync, syncfs and the kernel's writeback.
+// It is for tests that rely on unsynced data, and must precede the first Mount.
+func IgnoreWholeSyncs() { onSync = func(*fileSystem) {} }
+
 // A syncWatch serves the tripwires of one mount, and syncs its files when the kernel writes an armed one.
 type syncWatch struct {
 	fuse.RawFileSystem
