@@ -144,7 +144,7 @@ func (b baseline) moved(c class, now sample) float64 {
 	for _, cell := range now.cells {
 		past, present := b.ratios[cell], now.ratios[cell]
 		if past.all == 0 { // the node may have been one of those that refused
-			past = ratio{max(worst, b.similarShare(cell)) * attemptsMin, attemptsMin}
+			past = ratio{max(worst, b.formerRefusals(cell, now)) * attemptsMin, attemptsMin}
 		}
 		switch {
 		case cell.class != c:
@@ -160,16 +160,19 @@ func (b baseline) moved(c class, now sample) float64 {
 	return gained / max(gained, lost)
 }
 
-// similarShare returns the share of failures at the node of a cell, among the classes with the cell's value of readOnly.
-// A replica that refused one kind of write would have refused the others. The result is the greatest share of any one
-// class, or of all together. A share counts only if it rests on attemptsMin calls.
-func (b baseline) similarShare(cell scope) (worst float64) {
+// formerRefusals returns the share of calls that the node of a cell failed in the baseline, and no longer fails in now.
+// It looks at the classes with the cell's value of readOnly: a replica that refused one kind of write would have refused the others.
+// The result is the greatest share of any one class, or of all together. A share counts only if it rests on attemptsMin calls.
+func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 	var together ratio
 	for _, other := range b.cells {
-		if r := b.ratios[other]; other.node == cell.node && other.readOnly == cell.readOnly {
-			if together = together.plus(r); r.all >= attemptsMin {
-				worst = max(worst, r.share())
-			}
+		if other.node != cell.node || other.readOnly != cell.readOnly {
+			continue
+		}
+		r := b.ratios[other]
+		r.failed = max(0, r.failed-now.ratios[other].share()*r.all)
+		if together = together.plus(r); r.all >= attemptsMin {
+			worst = max(worst, r.share())
 		}
 	}
 	if together.all < attemptsMin {

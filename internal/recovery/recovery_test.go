@@ -306,25 +306,27 @@ func TestFailoverOfARareClass(t *testing.T) {
 	deletes := class{f: "delete"}
 	for _, c := range []struct {
 		refused       class
-		times, served int // calls at n2: of the refused class, and of a write that it served
+		times, served int            // calls at n2: of the refused class, and of a write that it served
+		later         histories.Type // the outcome of the refused class after the fault
 		want          float64
 	}{
-		{class{f: "write"}, attemptsMin, 0, 1},
-		{class{f: "write"}, attemptsMin, 90, 1},
-		{class{f: "write"}, attemptsMin - 1, 0, 0},
-		{class{f: "read", readOnly: true}, 20, 0, 0},
+		{class{f: "write"}, attemptsMin, 0, histories.OK, 1},
+		{class{f: "write"}, attemptsMin, 90, histories.OK, 1},
+		{class{f: "write"}, attemptsMin, 0, histories.Fail, 0},
+		{class{f: "write"}, attemptsMin - 1, 0, histories.OK, 0},
+		{class{f: "read", readOnly: true}, 20, 0, histories.OK, 0},
 	} {
 		before := slices.Concat(
 			slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: histories.Fail}}, c.times),
 			slices.Repeat([]call{{scope: scope{class: class{f: "compact"}, node: "n2"}, outcome: histories.OK}}, c.served))
-		var after []call
+		after := slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: c.later}}, 20)
 		for range 20 {
 			before = append(before, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.OK})
 			after = append(after, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.Fail}, call{scope: scope{class: deletes, node: "n2"}, outcome: histories.OK})
 		}
 		failed := func(c call) bool { return c.outcome != histories.OK }
 		if got := baselineOf(before, failed).expected(scope{class: deletes, node: "n1"}, sampleOf(after, failed)).share(); got != c.want {
-			t.Errorf("n2 refused %d× %s: n1 may refuse %.2f of its deletes, want %v", c.times, c.refused.f, got, c.want)
+			t.Errorf("n2 refused %d× %s, later %s: n1 may refuse %.2f of its deletes, want %v", c.times, c.refused.f, c.later, got, c.want)
 		}
 	}
 }
