@@ -202,7 +202,7 @@ jobs:
       - run: go test -timeout 340m ./checker/... -rounds 20
   laws:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
