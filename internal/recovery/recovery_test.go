@@ -333,19 +333,23 @@ func TestFailoverOfARareClass(t *testing.T) {
 
 func TestRoundsCompareAllClassesTogether(t *testing.T) {
 	type counts = map[string][2]float64 // failed and all canaries, by class
+	healthy, failing := counts{"a": {0, 12}, "b": {0, 12}, "c": {0, 12}}, counts{"a": {9, 12}, "b": {9, 12}, "c": {9, 12}}
 	for name, c := range map[string]struct {
 		first, second counts
+		load          Load // of the second round
 		loss          bool
 	}{
-		"no class proves it alone": {counts{"a": {0, 12}, "b": {0, 12}, "c": {0, 12}}, counts{"a": {9, 12}, "b": {9, 12}, "c": {9, 12}}, true},
-		"another mix of classes":   {counts{"a": {18, 20}, "b": {0, 200}}, counts{"a": {180, 200}, "b": {0, 20}}, false},
-		"a new class":              {counts{"a": {0, 100}}, counts{"a": {0, 10}, "b": {90, 100}}, false},
+		"no class proves it alone":  {healthy, failing, Load{}, true},
+		"a heavier load":            {healthy, failing, Load{Rate: 1}, false},
+		"another mix of classes":    {counts{"a": {18, 20}, "b": {0, 200}}, counts{"a": {180, 200}, "b": {0, 20}}, Load{}, false},
+		"a new class that fails":    {counts{"a": {0, 100}}, counts{"a": {0, 10}, "b": {90, 100}}, Load{}, false},
+		"a new class that succeeds": {healthy, counts{"a": {9, 12}, "b": {9, 12}, "c": {9, 12}, "d": {0, 100}}, Load{}, true},
 	} {
 		var rounds Rounds
-		compare := func(n counts) string {
-			return rounds.Compare(Load{}, checker.Result{Parts: []checker.Result{{Checker: Declaration().Name, Stats: map[string]any{byClassStat: n}}}})
+		compare := func(l Load, n counts) string {
+			return rounds.Compare(l, checker.Result{Parts: []checker.Result{{Checker: Declaration().Name, Stats: map[string]any{byClassStat: n}}}})
 		}
-		if loss := compare(c.first) + compare(c.second); (loss != "") != c.loss {
+		if loss := compare(Load{}, c.first) + compare(c.load, c.second); (loss != "") != c.loss {
 			t.Errorf("%s: %q", name, loss)
 		}
 	}

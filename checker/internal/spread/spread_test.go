@@ -30,13 +30,14 @@ func (s *script) add(op histories.Op, types ...histories.Type) Call {
 func (s *script) call(op histories.Op) Call { return s.add(op, histories.Invoke, histories.OK) }
 
 // Each step of a story is a word, which may have a count: w writes a register at n1 and reads it at n2,
-// and x does so without the write reaching n2. n is like w at n2 alone. f is a final read at n2, and c
+// and x does so without the write reaching n2. n and m are like w and x at n2 alone. f is a final read at n2, and c
 // lets n2 catch up. Other words are operations of a nemesis.
 func TestStalled(t *testing.T) {
 	for story, want := range map[string]string{
 		"w*100":                                 "",
 		"x*10":                                  "",
 		"x*30":                                  "commits nothing",
+		"n*50 m*50":                             "no read at n2 returned another client's write that was acknowledged at n2",
 		"n x*30":                                "form one cluster",
 		"w*50 x*50":                             "no read at n2 returned a write that was acknowledged at n1 from op 201 on",
 		"w*200 x*30":                            "",
@@ -63,7 +64,7 @@ func TestStalled(t *testing.T) {
 				switch word {
 				case "w", "x":
 					writes = append(writes, s.call(histories.Op{F: "write", Node: "n1"}))
-				case "n":
+				case "n", "m":
 					writes = append(writes, s.call(histories.Op{F: "write", Node: "n2"}))
 				case "c", "f":
 				default:
@@ -73,7 +74,7 @@ func TestStalled(t *testing.T) {
 					}
 					continue
 				}
-				if word != "x" && word != "f" {
+				if word != "x" && word != "m" && word != "f" {
 					held = writes[len(writes)-1]
 				}
 				reads = append(reads, Read{s.call(histories.Op{Process: 1, F: "read", Node: "n2", Final: word == "f"}), held})
@@ -112,6 +113,7 @@ func TestSplitQueueWithRepeatedValues(t *testing.T) {
 		"ea5 db5 eb5 da5":                 false,
 		"fa5 eb5 da5 fb5 ea5 db5":         false,
 		"ea5 eb5 db5 db5 eb7 ea7 da7 da7": false,
+		"ea5 da5 da5 eb5 ea5 da5 db5":     true, // a second delivery uses up no later put
 	} {
 		s := script{t: t}
 		for step := range strings.FieldsSeq(strings.Repeat(steps+" ", Enough)) {
