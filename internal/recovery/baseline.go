@@ -160,17 +160,19 @@ func (b baseline) moved(c class, now sample) float64 {
 	return gained / max(gained, lost)
 }
 
-// formerRefusals returns the share of calls that the node of a cell failed in the baseline, and no longer fails in now.
-// It looks at the classes with the cell's value of readOnly: a replica that refused one kind of write would have refused the others.
-// The result is the greatest share of any one class, or of all together. A share counts only if it rests on attemptsMin calls.
+// formerRefusals returns the share of calls that the node of a cell failed in the baseline, as far as those failures
+// have passed to another node in now. It looks at the classes with the cell's value of readOnly: a replica that refused
+// one kind of write would have refused the others. The result is the greatest share of any one class, or of all
+// together. A share counts only if it rests on attemptsMin calls.
 func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 	var together ratio
 	for _, other := range b.cells {
-		if other.node != cell.node || other.readOnly != cell.readOnly {
+		if other.node != cell.node || other.readOnly != cell.readOnly || now.ratios[other].all == 0 {
 			continue
 		}
 		r := b.ratios[other]
-		r.failed = max(0, r.failed-now.ratios[other].share()*r.all)
+		ended := max(0, r.share()-now.ratios[other].share())
+		r.failed = min(ended, b.riseElsewhere(other, now)) * r.all
 		if together = together.plus(r); r.all >= attemptsMin {
 			worst = max(worst, r.share())
 		}
@@ -179,6 +181,16 @@ func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 		return 0
 	}
 	return max(worst, together.share())
+}
+
+// riseElsewhere returns the greatest rise in the share of failures that the class of a cell has in now at another node.
+func (b baseline) riseElsewhere(cell scope, now sample) (rise float64) {
+	for _, other := range now.cells {
+		if other.class == cell.class && other.node != cell.node {
+			rise = max(rise, now.ratios[other].share()-b.usual(other).share())
+		}
+	}
+	return rise
 }
 
 // expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell

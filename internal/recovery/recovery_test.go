@@ -301,32 +301,38 @@ func TestFailoverToANodeWithoutAPast(t *testing.T) {
 	}
 }
 
-// Only the former leader n1 got a delete before the fault. Its successor's earlier refusals of another class must suffice.
+// Only n1 got a delete before the fault. Afterwards n1 refuses deletes, and n2 serves them. Other classes must tell
+// whether that is a failover. Each word of a story has a class, a node, + for success or - for failure, and a count.
 func TestFailoverOfARareClass(t *testing.T) {
-	deletes := class{f: "delete"}
-	for _, c := range []struct {
-		refused       class
-		times, served int            // calls at n2: of the refused class, and of a write that it served
-		later         histories.Type // the outcome of the refused class after the fault
-		want          float64
-	}{
-		{class{f: "write"}, attemptsMin, 0, histories.OK, 1},
-		{class{f: "write"}, attemptsMin, 90, histories.OK, 1},
-		{class{f: "write"}, attemptsMin, 0, histories.Fail, 0},
-		{class{f: "write"}, attemptsMin - 1, 0, histories.OK, 0},
-		{class{f: "read", readOnly: true}, 20, 0, histories.OK, 0},
-	} {
-		before := slices.Concat(
-			slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: histories.Fail}}, c.times),
-			slices.Repeat([]call{{scope: scope{class: class{f: "compact"}, node: "n2"}, outcome: histories.OK}}, c.served))
-		after := slices.Repeat([]call{{scope: scope{class: c.refused, node: "n2"}, outcome: c.later}}, 20)
-		for range 20 {
-			before = append(before, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.OK})
-			after = append(after, call{scope: scope{class: deletes, node: "n1"}, outcome: histories.Fail}, call{scope: scope{class: deletes, node: "n2"}, outcome: histories.OK})
+	sampled := func(story string) (calls []call) {
+		for word := range strings.FieldsSeq(story) {
+			c, count := call{scope: scope{class: class{f: word[:1], readOnly: word[0] == 'r'}, node: word[1:2]}, outcome: histories.OK}, 0
+			if word[2] == '-' {
+				c.outcome = histories.Fail
+			}
+			fmt.Sscan(word[3:], &count)
+			calls = append(calls, slices.Repeat([]call{c}, count)...)
 		}
+		return calls
+	}
+	for name, c := range map[string]struct {
+		before, after string
+		excused       float64
+	}{
+		"the refusals of writes have moved":     {"w1+20 w2-5", "w1-20 w2+20", 1},
+		"n2 has always served another write":    {"w1+20 w2-5 x2+90", "w1-20 w2+20 x2+90", 1},
+		"only two classes together suffice":     {"w1+20 x1+20 w2-3 x2-3", "w1-20 x1-20 w2+20 x2+20", 1},
+		"n2 refused too few writes":             {"w1+20 w2-4", "w1-20 w2+20", 0},
+		"n2 still refuses writes":               {"w1+20 w2-5", "w1-20 w2-20", 0},
+		"n2 got no further write":               {"w1+20 w2-5", "w1-20", 0},
+		"n1 still serves writes":                {"w1+20 w2-5", "w1+20 w2+20", 0},
+		"a third node has always refused":       {"w1+20 w2-5 w3-20", "w1+20 w2+20 w3-20", 0},
+		"only the refusals of reads have moved": {"r1+20 r2-20", "r1-20 r2+20", 0},
+	} {
 		failed := func(c call) bool { return c.outcome != histories.OK }
-		if got := baselineOf(before, failed).expected(scope{class: deletes, node: "n1"}, sampleOf(after, failed)).share(); got != c.want {
-			t.Errorf("n2 refused %d× %s, later %s: n1 may refuse %.2f of its deletes, want %v", c.times, c.refused.f, c.later, got, c.want)
+		before, now := baselineOf(sampled(c.before+" d1+20"), failed), sampleOf(sampled(c.after+" d1-20 d2+20"), failed)
+		if got := before.expected(scope{class: class{f: "d"}, node: "1"}, now).share(); got != c.excused {
+			t.Errorf("%s: n1 may refuse %.2f of its deletes, want %v", name, got, c.excused)
 		}
 	}
 }
