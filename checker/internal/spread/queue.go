@@ -46,11 +46,11 @@ func SplitQueue(h histories.History, put, take string) string {
 	return ""
 }
 
-// A supply has the puts of one value at one node.
+// A supply has the puts of one value at one node, without those that failed.
 type supply struct {
 	node   string
 	latest int // index of the latest put
-	left   int // number of puts that have neither failed nor been taken
+	left   int // number of puts whose element has not been taken
 }
 
 // deliveries returns the deliveries between named nodes, in the order of their puts.
@@ -65,6 +65,9 @@ func deliveries(h histories.History, put, take string) (all []delivery) {
 		if node == "" || !isPut && h.F(i) != take {
 			continue
 		}
+		if end := h.Pair(i); isPut && end > i && h.Type(end) == histories.Fail {
+			continue
+		}
 		e := element{h.KeyID(i), string(h.Value(i))}
 		byNode := supplies[e]
 		own := slices.IndexFunc(byNode, func(s supply) bool { return s.node == node })
@@ -74,8 +77,6 @@ func deliveries(h histories.History, put, take string) (all []delivery) {
 		case isPut && h.Type(i) == histories.Invoke:
 			byNode[own].latest = i
 			byNode[own].left++
-		case isPut && h.Type(i) == histories.Fail && own >= 0:
-			byNode[own].left = max(0, byNode[own].left-1)
 		case !isPut && h.Type(i) == histories.OK && len(byNode) > 0:
 			from := &byNode[source(byNode, own)]
 			from.left = max(0, from.left-1)

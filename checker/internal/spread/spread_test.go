@@ -129,6 +129,19 @@ func TestSplitQueueWithRepeatedValues(t *testing.T) {
 	}
 }
 
+// A put that fails later supplies no take while it is pending.
+func TestPendingPutThatFailsDeliversNothing(t *testing.T) {
+	s := script{t: t}
+	doomed := histories.Op{Process: 1, F: "enqueue", Node: "a", Value: []byte("5")}
+	s.add(doomed, histories.Invoke)
+	s.call(histories.Op{F: "enqueue", Node: "b", Value: doomed.Value})
+	s.call(histories.Op{F: "dequeue", Node: "a", Value: doomed.Value})
+	s.add(doomed, histories.Fail)
+	if got := deliveries(s.History(), "enqueue", "dequeue"); len(got) != 1 || got[0].from != "b" {
+		t.Errorf("deliveries: %v, want one from b to a", got)
+	}
+}
+
 func TestTimedOutUpdatesCountOnlyIfTheStateChanges(t *testing.T) {
 	for _, c := range []struct {
 		f, first, second string
