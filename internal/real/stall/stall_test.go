@@ -70,7 +70,10 @@ func TestFailedWritesOfALightRoundAreNoStall(t *testing.T) {
 	for _, c := range []struct {
 		earlier, succeeded, failed int
 		want                       bool
-	}{{100, 16, 5, false}, {100, writesMin, 5, true}, {100, 1, 2*writesMin - 1, true}, {0, 16, operationsMin - 16, true}} {
+	}{
+		{100, 16, 5, false}, {100, writesMin, 5, true}, {100, 1, 2*writesMin - 1, true},
+		{0, 16, operationsMin - 17, false}, {0, 16, operationsMin - 16, true},
+	} {
 		b := Baseline{}
 		b.Add(round(t, 30, "transfer", c.earlier, 0))
 		r := round(t, 30, "transfer", c.succeeded, c.failed)
