@@ -140,6 +140,57 @@ func TestUsualRefusalsAreNoAnomaly(t *testing.T) {
 	}
 }
 
+// injection returns the ops of a verified injection, from a nemesis of its own.
+func injection(at histories.Time, id, kind, victim string) (begin, end histories.Op) {
+	begin = histories.Op{Time: at, Process: histories.Named("nemesis/" + id), Type: histories.Invoke, F: histories.Inject,
+		Value: checkertest.Raw(`{"id":%q,"kind":%q,"targets":[%q]}`, id, kind, victim)}
+	end = begin
+	end.Type, end.Value = histories.OK, checkertest.Raw(`{"id":%q,"verified":true}`, id)
+	return begin, end
+}
+
+// If a node's second pause may have begun after its first had ended, it may have become the leader in between.
+// The others then need time for an election.
+func TestGapBetweenFaultsIsAChange(t *testing.T) {
+	const second = histories.Time(time.Second)
+	first, firstDone := injection(0, "1", "pause", "n2")
+	next, nextDone := injection(10*second, "2", "pause", "n2")
+	cure, cured := first, firstDone
+	cure.F, cure.Time, cured.F, cured.Time = histories.Cure, 10*second, histories.Cure, 10*second
+	for name, c := range map[string]struct {
+		order []histories.Op
+		want  int
+	}{
+		"the cure ends first":             {[]histories.Op{cure, cured, next, nextDone}, 0},
+		"the injection begins during it":  {[]histories.Op{cure, next, cured, nextDone}, 0},
+		"the injection lies within it":    {[]histories.Op{cure, next, nextDone, cured}, 0},
+		"it lies within the injection":    {[]histories.Op{next, cure, cured, nextDone}, 0},
+		"the injection ends during it":    {[]histories.Op{next, cure, nextDone, cured}, 0},
+		"the injection is complete first": {[]histories.Op{next, nextDone, cure, cured}, 1},
+	} {
+		ops := []histories.Op{first, firstDone}
+		request := func(at, took histories.Time, outcome histories.Type) {
+			op := histories.Op{Time: at, Process: histories.Process(len(ops)), Type: histories.Invoke, F: "read", Node: "n1"}
+			end := op
+			end.Time, end.Type = at+took, outcome
+			ops = append(ops, op, end)
+		}
+		for range 10 {
+			request(9*second, 0, histories.OK)
+		}
+		ops = append(ops, c.order...)
+		request(11*second, second, histories.Info)
+		request(12*second, second, histories.Info)
+		o := AvailabilityOptions{
+			Nodes:    map[string]string{"n1": "", "n2": "", "n3": ""},
+			Services: []Service{{Doc: "reads", Needs: map[string]string{"": "majority"}, Settles: 5 * time.Second}},
+		}
+		if r := Availability(o).Check(t.Context(), checkertest.History(t, ops)); len(r.Anomalies) != c.want {
+			t.Errorf("%s: got %v, want %d anomalies", name, r.Anomalies, c.want)
+		}
+	}
+}
+
 // outages returns the history of a random cluster of four nodes, with faults and requests.
 func outages(r *rand.Rand) (ops []histories.Op) {
 	now, id := histories.Time(0), 0
@@ -185,7 +236,14 @@ func outages(r *rand.Rand) (ops []histories.Op) {
 			op.Process, op.Type, op.F, op.Value = histories.Named("nemesis/"+active[which]), histories.Invoke, histories.Cure, histories.Encode(map[string]any{"id": which, "kind": active[which]})
 			ops = append(ops, op)
 			op.Type, op.Value = histories.OK, histories.Encode(map[string]any{"id": which, "verified": r.IntN(8) > 0})
-			ops = append(ops, op)
+			if r.IntN(3) > 0 {
+				ops = append(ops, op)
+			} else { // a pause begins during the cure
+				id++
+				active[fmt.Sprint(id)] = "pause"
+				begin, end := injection(now, fmt.Sprint(id), "pause", names[r.IntN(4)])
+				ops = append(ops, begin, op, end)
+			}
 			delete(active, which)
 		case luck == 2:
 			n := names[r.IntN(4)]
@@ -236,7 +294,7 @@ type definition struct {
 type at struct {
 	out, mute, deaf map[string]bool // deaf: "n1 n2" if n1 does not hear n2
 	rough, moved    bool
-	turns           int // crashes and restarts until then
+	turns           int // crashes, restarts and gaps between faults until then
 }
 
 func (d definition) at(i int) at {
@@ -256,6 +314,14 @@ func (d definition) at(i int) at {
 		}
 		s.moved = s.moved || v.Kind == "membership"
 		if v.Over >= 0 && v.CuredWell && v.Over <= i {
+			separates := func(w histories.Interval) bool {
+				return slices.Contains([]string{"kill", "pause", "membership", "partition"}, w.Kind)
+			}
+			for _, w := range d.h.Intervals() {
+				if separates(v) && separates(w) && w.Inject < v.Over && w.InForce > v.Cure {
+					s.turns++
+				}
+			}
 			continue
 		}
 		var f struct {

@@ -36,6 +36,10 @@ type State struct {
 
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
+
+	// Gap says that nodes may have met for a moment just before this state, although no state shows it.
+	// A fault that separated nodes was being healed, and the injection of another one was not yet complete.
+	Gap bool
 }
 
 // Contact returns the state of the nodes throughout the history. It ignores the faults of the kinds in except.
@@ -66,8 +70,8 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 		if len(effects) > 0 && effects[0].fault.Inject == i {
 			active, effects = append(active, effects[0]), effects[1:]
 		}
+		s := State{From: i, Turns: sort.SearchInts(turns, i+1), Gap: gapBefore(i, active)}
 		active = slices.DeleteFunc(active, func(e effect) bool { return e.fault.Possibly.To == i })
-		s := State{From: i, Turns: sort.SearchInts(turns, i+1)}
 		if i > 0 || len(active) > 0 { // otherwise the state has lasted since the run began
 			s.At = t.harnessTime(i)
 		}
@@ -77,6 +81,22 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 		c.add(s, active)
 	}
 	return c
+}
+
+// gapBefore returns State.Gap for the state that begins with op i. active includes the faults that end with that op.
+func gapBefore(i int, active []effect) bool {
+	for _, ended := range active {
+		if ended.fault.Possibly.To != i || !ended.separates() {
+			continue
+		}
+		earliestEnd := max(ended.fault.Inject, ended.fault.Certainly.To)
+		for _, e := range active {
+			if e.fault.Possibly.To != i && e.separates() && e.fault.Certainly.From > earliestEnd {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // harnessTime returns the time of the last op of a client or a nemesis up to op i. Nodes in
@@ -99,6 +119,12 @@ type effect struct {
 		Delay       histories.Duration  `json:"delay"`
 		Rate        float64             `json:"rate"`
 	} `json:"params"`
+}
+
+// separates reports whether the fault takes nodes out of contact with others.
+func (e effect) separates() bool {
+	traits := e.fault.Traits()
+	return traits.Halts && !traits.Files || traits.Cuts && !traits.Clients
 }
 
 // harmless reports whether nodes in contact still work together under the fault. Links of
@@ -223,9 +249,9 @@ func (c *Contact) Steady(call histories.Span, settling time.Duration, i int, oth
 }
 
 // SameGroup reports whether node i has the same group in two successive states, given by
-// their numbers, and no process ended or began in between.
+// their numbers. No process may have ended or begun in between, and there may be no gap between faults.
 func (c *Contact) SameGroup(i, a, b int) bool {
-	if c.States[a].Turns != c.States[b].Turns {
+	if c.States[a].Turns != c.States[b].Turns || c.States[b].Gap {
 		return false
 	}
 	x, y := c.States[a].Group, c.States[b].Group

@@ -155,7 +155,7 @@ type Group struct {
 }
 
 // Groups returns the successive groups of a node. A group has no nodes while that node is out of
-// service.
+// service. A gap between two faults begins a new group, even if it has the same nodes.
 func (t *Timeline) Groups(node int) (all []Group) {
 	for k, s := range t.contact.States {
 		g := Group{From: s.From, To: t.end(k)}
@@ -164,7 +164,7 @@ func (t *Timeline) Groups(node int) (all []Group) {
 				g.Nodes = append(g.Nodes, i)
 			}
 		}
-		if last := len(all) - 1; last >= 0 && slices.Equal(all[last].Nodes, g.Nodes) {
+		if last := len(all) - 1; last >= 0 && !s.Gap && slices.Equal(all[last].Nodes, g.Nodes) {
 			all[last].To = g.To
 		} else {
 			all = append(all, g)

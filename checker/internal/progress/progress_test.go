@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/timeline"
 )
 
 // step is the time between two ticks of a random history. Margins are multiples of it.
@@ -95,5 +96,23 @@ func TestTogetherInContainers(t *testing.T) {
 	line := Of(checker.Find(checker.Declaration{}), "progress", checkertest.ReadJSON(t, lines), []string{"n1"}, time.Second)
 	if got, want := line.Together(0, 2, 0), (10-3-1-2)*time.Second; got != want {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// n2 is paused twice. n1 may have heard from it in between, unless the second pause was in force before the first was healed.
+func TestGapBetweenFaultsEndsAGroup(t *testing.T) {
+	op := func(id, f string, typ histories.Type) histories.Op {
+		return histories.Op{Process: histories.Named("nemesis/" + id), Type: typ, F: f,
+			Value: checkertest.Raw(`{"id":%q,"kind":"pause","targets":["n2"],"verified":true}`, id)}
+	}
+	first := []histories.Op{op("1", histories.Inject, histories.Invoke), op("1", histories.Inject, histories.OK)}
+	cure, cured := op("1", histories.Cure, histories.Invoke), op("1", histories.Cure, histories.OK)
+	next, nextDone := op("2", histories.Inject, histories.Invoke), op("2", histories.Inject, histories.OK)
+	for want, order := range map[int][]histories.Op{1: {next, nextDone, cure, cured}, 2: {cure, next, cured, nextDone}} {
+		h := checkertest.History(t, append(first[:2:2], order...))
+		line := Timeline{h: h, contact: timeline.Of(h).Contact([]string{"n1", "n2"})}
+		if got := line.Groups(0); len(got) != want {
+			t.Errorf("groups of n1: %v, want %d", got, want)
+		}
 	}
 }
