@@ -163,7 +163,7 @@ func (b baseline) moved(c class, now sample) float64 {
 // formerRefusals returns the share of calls that the node of a cell failed in the baseline, as far as those failures
 // have passed to another node in now. It looks at the classes with the cell's value of readOnly: a replica that refused
 // one kind of write would have refused the others. The result is the greatest share of any one class, or of all
-// together. A share counts only if it rests on attemptsMin calls.
+// together. A share counts only if it rests on attemptsMin calls of the baseline.
 func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 	var together ratio
 	for _, other := range b.cells {
@@ -172,7 +172,7 @@ func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 		}
 		r := b.ratios[other]
 		ended := max(0, r.share()-now.ratios[other].share())
-		r.failed = min(ended, b.riseElsewhere(other, now)) * r.all
+		r.failed = min(ended, b.takenOver(other, cell.class, now)) * r.all
 		if together = together.plus(r); r.all >= attemptsMin {
 			worst = max(worst, r.share())
 		}
@@ -183,14 +183,23 @@ func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 	return max(worst, together.share())
 }
 
-// riseElsewhere returns the greatest rise in the share of failures that the class of a cell has in now at another node.
-func (b baseline) riseElsewhere(cell scope, now sample) (rise float64) {
+// takenOver returns how far a former leader has taken over the refusals of a cell. Any other node may be that leader,
+// if it fails more calls of the class lost in now than usually. The result is the fraction of its usual
+// successes in the cell's class that it has lost, too.
+func (b baseline) takenOver(cell scope, lost class, now sample) (most float64) {
+	decline := func(of scope) float64 {
+		usual := b.usual(of).share()
+		if rise := now.ratios[of].share() - usual; rise > 0 {
+			return rise / (1 - usual)
+		}
+		return 0
+	}
 	for _, other := range now.cells {
-		if other.class == cell.class && other.node != cell.node {
-			rise = max(rise, now.ratios[other].share()-b.usual(other).share())
+		if other.class == cell.class && other.node != cell.node && decline(scope{class: lost, node: other.node}) > 0 {
+			most = max(most, decline(other))
 		}
 	}
-	return rise
+	return most
 }
 
 // expected returns the ratio with which the calls of now in a scope are compared. It weighs the past of each cell

@@ -303,6 +303,7 @@ func TestFailoverToANodeWithoutAPast(t *testing.T) {
 
 // Only n1 got a delete before the fault. Afterwards n1 refuses deletes, and n2 serves them. Other classes must tell
 // whether that is a failover. Each word of a story has a class, a node, + for success or - for failure, and a count.
+// The class r only reads. The class d is the delete, whose calls are added to each story.
 func TestFailoverOfARareClass(t *testing.T) {
 	sampled := func(story string) (calls []call) {
 		for word := range strings.FieldsSeq(story) {
@@ -326,6 +327,8 @@ func TestFailoverOfARareClass(t *testing.T) {
 		"n2 still refuses writes":               {"w1+20 w2-5", "w1-20 w2-20", 0},
 		"n2 got no further write":               {"w1+20 w2-5", "w1-20", 0},
 		"n1 still serves writes":                {"w1+20 w2-5", "w1+20 w2+20", 0},
+		"n1 often had conflicts":                {"w1+14 w1-6 w2-20", "w1-20 w2+20", 1},
+		"only a third node refuses now":         {"w1+20 w2-5 w3+20", "w1+20 w2+20 w3-20", 0},
 		"a third node has always refused":       {"w1+20 w2-5 w3-20", "w1+20 w2+20 w3-20", 0},
 		"only the refusals of reads have moved": {"r1+20 r2-20", "r1-20 r2+20", 0},
 	} {
