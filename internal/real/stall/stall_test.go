@@ -33,14 +33,15 @@ func TestRoundIsComparedWithEarlierOnes(t *testing.T) {
 		result checker.Result
 		want   bool
 	}{
-		"idle":           {round(t, 0, "write", 0, 0), false},
-		"light":          {round(t, 10, "write", 5, 20), false},
-		"unlucky":        {round(t, 200, "write", 0, ofOneKindMin-1), false},
-		"never served":   {round(t, 200, "compact", 0, 200), false},
-		"refused":        {round(t, 200, "write", 0, ofOneKindMin), true},
-		"unlucky cas":    {round(t, 200, "cas", 0, 12), false},
-		"refused cas":    {round(t, 200, "cas", 0, 40), true},
-		"nearly refused": {round(t, 5, "write", 5, 200), true},
+		"idle":             {round(t, 0, "write", 0, 0), false},
+		"light":            {round(t, 10, "write", 5, 20), false},
+		"unlucky":          {round(t, 200, "write", 0, ofOneKindMin-1), false},
+		"never served":     {round(t, 200, "compact", 0, 200), false},
+		"refused":          {round(t, 200, "write", 0, ofOneKindMin), true},
+		"unlucky cas":      {round(t, 200, "cas", 0, 12), false},
+		"refused cas":      {round(t, 200, "cas", 0, 40), true},
+		"nearly refused":   {round(t, 5, "write", 5, operationsMin-10), true},
+		"one call too few": {round(t, 5, "write", 5, operationsMin-11), false},
 	} {
 		if got := b.StoodStill(c.result); got != c.want || c.result.Verdict != checker.Vacuous {
 			t.Errorf("%s: got %t for a round that is %v", name, got, c.result.Verdict)
