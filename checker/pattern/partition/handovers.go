@@ -151,14 +151,12 @@ func (c *cluster) down(node int32, from, to int) bool {
 	return crashed && (crash.To == histories.Never || c.between(to, crash.To) > margin)
 }
 
-// cut reports whether one of two nodes did not hear the other between two ops, and around them.
+// cut reports whether one of two nodes certainly did not hear the other between two ops, and around them.
 func (c *cluster) cut(a, b int32, from, to int) bool {
-	first, last := c.contact.During(from), c.contact.During(c.after(to, margin))
-	for first > 0 && c.contact.States[first].At > c.h.Clock(from)-histories.Time(margin) {
-		first--
-	}
-	deaf := func(i, j int32) bool {
-		return !slices.ContainsFunc(c.contact.States[first:last+1], func(s timeline.State) bool { return !s.Cut[int(i)*len(c.names)+int(j)] })
-	}
-	return deaf(a, b) || deaf(b, a)
+	return slices.ContainsFunc(c.line.Faults, func(f timeline.Fault) bool {
+		if !f.Certainly.Contains(from) || !f.Certainly.Contains(c.after(to, margin)) || c.between(f.Certainly.From, from) < margin {
+			return false
+		}
+		return f.Drops(c.names[a], c.names[b]) || f.Drops(c.names[b], c.names[a])
+	})
 }

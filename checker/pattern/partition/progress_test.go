@@ -16,6 +16,7 @@ import (
 type scenario struct {
 	down          string              // crashes at 1 s
 	drop          map[string][]string // a partition from 1 s on
+	unverified    bool                // the partition may have had no effect
 	leaves        bool                // n3 leaves the group at 1 s
 	released, own int                 // when n3 releases the shard and n4 owns it, in tenths of a second; 0: never
 	hangs         func(f string, key int) bool
@@ -31,7 +32,7 @@ func (m scenario) ops() (ops []histories.Op) {
 	}
 	shard := func(node, f, name string, epoch int) { record(node, f, map[string]any{"shard": name, "epoch": epoch}) }
 	inject := func(kind string, value map[string]any) {
-		value["id"], value["kind"], value["verified"] = kind, kind, true
+		value["id"], value["kind"], value["verified"] = kind, kind, !m.unverified
 		for _, typ := range []histories.Type{histories.Invoke, histories.OK} {
 			ops = append(ops, histories.Op{Time: now, Process: histories.Named("nemesis/" + kind), Type: typ, F: histories.Inject, Value: histories.Encode(value)})
 		}
@@ -103,6 +104,7 @@ func TestProgressDuringMoves(t *testing.T) {
 		{"the new owner cannot learn the map", scenario{drop: map[string][]string{"n4": {"n1"}}}, ""},
 		{"the old owner does not wait for one that is down", scenario{down: "n4", released: 41}, "unavailable"},
 		{"nor for one that is cut off", scenario{drop: apart, released: 41}, "unavailable"},
+		{"the new owner may not be cut off", scenario{drop: apart, unverified: true, released: 41, own: 42}, ""},
 	} {
 		h := checkertest.History(t, c.ops())
 		var got []string
