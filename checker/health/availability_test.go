@@ -157,18 +157,22 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 	next, nextDone := injection(10*second, "2", "pause", "n2")
 	cure, cured := first, firstDone
 	cure.F, cure.Time, cured.F, cured.Time = histories.Cure, 10*second, histories.Cure, 10*second
+	unverified := firstDone
+	unverified.Value = checkertest.Raw(`{"id":"1","verified":false}`)
 	for name, c := range map[string]struct {
-		order []histories.Op
+		order []histories.Op // the ops after the first pause's invocation
 		want  int
 	}{
-		"the cure ends first":             {[]histories.Op{cure, cured, next, nextDone}, 0},
-		"the injection begins during it":  {[]histories.Op{cure, next, cured, nextDone}, 0},
-		"the injection lies within it":    {[]histories.Op{cure, next, nextDone, cured}, 0},
-		"it lies within the injection":    {[]histories.Op{next, cure, cured, nextDone}, 0},
-		"the injection ends during it":    {[]histories.Op{next, cure, nextDone, cured}, 0},
-		"the injection is complete first": {[]histories.Op{next, nextDone, cure, cured}, 1},
+		"the cure ends first":             {[]histories.Op{firstDone, cure, cured, next, nextDone}, 0},
+		"the injection begins during it":  {[]histories.Op{firstDone, cure, next, cured, nextDone}, 0},
+		"the injection lies within it":    {[]histories.Op{firstDone, cure, next, nextDone, cured}, 0},
+		"it lies within the injection":    {[]histories.Op{firstDone, next, cure, cured, nextDone}, 0},
+		"the injection ends during it":    {[]histories.Op{firstDone, next, cure, nextDone, cured}, 0},
+		"the cure is never confirmed":     {[]histories.Op{firstDone, cure, next, nextDone}, 0},
+		"the first pause is not verified": {[]histories.Op{unverified, next, nextDone}, 0},
+		"the injection is complete first": {[]histories.Op{firstDone, next, nextDone, cure, cured}, 1},
 	} {
-		ops := []histories.Op{first, firstDone}
+		ops := []histories.Op{first, c.order[0]}
 		request := func(at, took histories.Time, outcome histories.Type) {
 			op := histories.Op{Time: at, Process: histories.Process(len(ops)), Type: histories.Invoke, F: "read", Node: "n1"}
 			end := op
@@ -178,7 +182,7 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 		for range 10 {
 			request(9*second, 0, histories.OK)
 		}
-		ops = append(ops, c.order...)
+		ops = append(ops, c.order[1:]...)
 		request(11*second, second, histories.Info)
 		request(12*second, second, histories.Info)
 		o := AvailabilityOptions{
@@ -297,6 +301,10 @@ type at struct {
 	turns           int // crashes, restarts and gaps between faults until then
 }
 
+func separates(v histories.Interval) bool {
+	return slices.Contains([]string{"kill", "pause", "membership", "partition"}, v.Kind)
+}
+
 func (d definition) at(i int) at {
 	if s, ok := d.known[i]; ok {
 		return s
@@ -313,10 +321,12 @@ func (d definition) at(i int) at {
 			continue
 		}
 		s.moved = s.moved || v.Kind == "membership"
-		if v.Over >= 0 && v.CuredWell && v.Over <= i {
-			separates := func(w histories.Interval) bool {
-				return slices.Contains([]string{"kill", "pause", "membership", "partition"}, w.Kind)
+		for _, w := range d.h.Intervals() {
+			if separates(v) && separates(w) && w.Cure >= 0 && w.Cure < v.Inject && (!w.CuredWell || w.Over > v.Inject) {
+				s.turns++
 			}
+		}
+		if v.Over >= 0 && v.CuredWell && v.Over <= i {
 			for _, w := range d.h.Intervals() {
 				if separates(v) && separates(w) && w.Inject < v.Over && w.InForce > v.Cure {
 					s.turns++

@@ -37,8 +37,8 @@ type State struct {
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
 
-	// Gap says that nodes may have met for a moment just before this state, although no state shows it.
-	// A fault that separated nodes was being healed, and the injection of another one was not yet complete.
+	// Gap says that more nodes may have been in contact before this state than the previous state shows.
+	// A fault that separates nodes may have been over before another such fault was certainly in force.
 	Gap bool
 }
 
@@ -83,15 +83,16 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 	return c
 }
 
-// gapBefore returns State.Gap for the state that begins with op i. active includes the faults that end with that op.
+// gapBefore returns State.Gap for the state that begins with op i. active includes the faults that begin or end with that op.
+// A gap counts both when the later fault begins and when the earlier one ends, since a slow heal may have acted at any time.
 func gapBefore(i int, active []effect) bool {
-	for _, ended := range active {
-		if ended.fault.Possibly.To != i || !ended.separates() {
-			continue
-		}
-		earliestEnd := max(ended.fault.Inject, ended.fault.Certainly.To)
-		for _, e := range active {
-			if e.fault.Possibly.To != i && e.separates() && e.fault.Certainly.From > earliestEnd {
+	for _, earlier := range active {
+		earliestEnd := max(earlier.fault.Inject, earlier.fault.Certainly.To)
+		for _, later := range active {
+			if later.fault.Inject == earlier.fault.Inject || !earlier.separates() || !later.separates() {
+				continue
+			}
+			if later.fault.Inject == i && earliestEnd < i || earlier.fault.Possibly.To == i && earliestEnd < later.fault.Certainly.From {
 				return true
 			}
 		}
