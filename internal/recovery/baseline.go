@@ -183,10 +183,9 @@ func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 	return max(worst, together.share())
 }
 
-// takenOver returns how far a former leader has taken over the refusals of a cell. Any other node may be that leader,
-// if it fails more calls of the class lost in now than usually. The result is the fraction of its usual
-// successes in the cell's class that it has lost, too.
-func (b baseline) takenOver(cell scope, lost class, now sample) (most float64) {
+// takenOver returns how far another node, the former leader, has taken over the refusals of a cell. That is the
+// fraction of its usual successes which that node has lost in now, both in the cell's class and in the class rare.
+func (b baseline) takenOver(cell scope, rare class, now sample) (most float64) {
 	decline := func(of scope) float64 {
 		usual := b.usual(of).share()
 		if rise := now.ratios[of].share() - usual; rise > 0 {
@@ -195,8 +194,8 @@ func (b baseline) takenOver(cell scope, lost class, now sample) (most float64) {
 		return 0
 	}
 	for _, other := range now.cells {
-		if other.class == cell.class && other.node != cell.node && decline(scope{class: lost, node: other.node}) > 0 {
-			most = max(most, decline(other))
+		if other.class == cell.class && other.node != cell.node {
+			most = max(most, min(decline(other), decline(scope{class: rare, node: other.node})))
 		}
 	}
 	return most
