@@ -115,7 +115,9 @@ func TestCausalityOfLongHistories(t *testing.T) {
 		h = checkertest.History(t, ops)
 		for model, sessions := range map[string]bool{"causal-cerone": false, "strong-session-causal": true} {
 			res := RWRegister(Options{Model: model}).Check(t.Context(), h)
-			if want := causalByClosure(t, h, sessions); want != (res.Verdict == checker.Valid) {
+			// A causal database may lag so far that no client sees another's writes. That is vacuous, and no anomaly.
+			accepted := res.Verdict == checker.Valid || res.Verdict == checker.Vacuous
+			if want := causalByClosure(t, h, sessions); want != accepted {
 				t.Errorf("%s: %v %s %+v, by the closure %v", model, res.Verdict, res.Why, res.Anomalies, want)
 			}
 			seen[res.Verdict.String()]++
