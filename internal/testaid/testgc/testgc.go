@@ -1,6 +1,5 @@
-// Package testgc makes the garbage collector run less often in the test programs that
-// import it. Simulations and random histories make much garbage, and little that lasts.
-// With Go's default, such tests take up to twice as long.
+//go:build !race
+
 package testgc
 
 import "runtime/debug"
