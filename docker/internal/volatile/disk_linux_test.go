@@ -105,7 +105,7 @@ func TestReplacementByRename(t *testing.T) {
 			fd := r.synced("tmp", "")
 			r.write(fd, []byte("ne?"), 0)
 			mem := r.mapped(fd, []byte("w"), 2)
-			r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unmap(fd, mem)))
+			r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), mem.unmap(0)))
 			lost := r.powerLoss().Files
 			r.want("f", want)
 			named := len(lost) == 1 && lost[0].Path == "f" && lost[0].Renamed
@@ -148,7 +148,7 @@ func TestSyncCoversAMapping(t *testing.T) {
 	r := newRig(t, system.WritebackNone, 1)
 	mem := r.mapped(r.synced("f", "old"), []byte("new"), 0)
 	r.Sync()
-	r.ok(unix.Munmap(mem))
+	r.ok(mem.unmap(0))
 	r.powerLoss()
 	r.want("f", "new")
 }

@@ -37,7 +37,7 @@ func TestAnySyncCommitsARename(t *testing.T) {
 	clean, fd := r.synced("clean", ""), r.synced("tmp", "")
 	r.write(fd, []byte("ne?"), 0)
 	mem := r.mapped(fd, []byte("w"), 2)
-	r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), unmap(fd, mem), pwrite(fd, "later", 1), unix.Fdatasync(clean)))
+	r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), mem.unmap(0), pwrite(fd, "later", 1), unix.Fdatasync(clean)))
 	r.powerLoss()
 	r.want("f", "new")
 }
@@ -100,7 +100,7 @@ func TestSyncfs(t *testing.T) {
 			name, text := fmt.Sprint(life), strings.Repeat("x", 1+10*life)
 			fd, mappedFd := r.reopen(name, unix.O_CREAT|unix.O_WRONLY), r.reopen(name+"-mapped", unix.O_CREAT|unix.O_RDWR)
 			r.ok(unix.Ftruncate(mappedFd, int64(len(text))))
-			var mappings [][]byte
+			var mappings []mapping
 			for i := range len(text) {
 				mappings = append(mappings, r.mapped(mappedFd, []byte("x"), i))
 				r.ok(errors.Join(pwrite(fd, "x", int64(i)), unix.Syncfs(fd)))
@@ -111,7 +111,7 @@ func TestSyncfs(t *testing.T) {
 				t.Errorf("%s, life %d: the loss counts no sync of the whole disk", model, life)
 			}
 			for _, mem := range mappings {
-				r.ok(unix.Munmap(mem))
+				r.ok(mem.unmap(0))
 			}
 			r.want(name, text)
 			r.want(name+"-mapped", text)

@@ -137,35 +137,3 @@ func (r *rig) read(name string) []byte {
 	}
 	return got
 }
-
-// store writes through a shared mapping, and removes the mapping.
-func (r *rig) store(fd int, data []byte, at, msync int) {
-	mem := r.mapped(fd, data, at)
-	r.ok(errors.Join(unix.Msync(mem, msync), unmap(fd, mem)))
-}
-
-// unmap removes a mapping of the file fd. On FUSE, munmap sends dirty pages to the server, and keeps the
-// address space locked until the server answers. A server in the same process may need that lock, so unmap
-// sends the pages first. That syncs nothing.
-func unmap(fd int, mem []byte) error {
-	var fs unix.Statfs_t
-	err := unix.Fstatfs(fd, &fs)
-	if err == nil && fs.Type == unix.FUSE_SUPER_MAGIC {
-		err = unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
-	}
-	return errors.Join(err, unix.Munmap(mem))
-}
-
-// mapped returns a shared mapping through which it has written. The kernel copies, because a page
-// fault in Go code would block the garbage collector, and with it the server.
-func (r *rig) mapped(fd int, data []byte, at int) []byte {
-	mem, err := unix.Mmap(fd, 0, at+len(data), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
-	r.ok(err)
-	source, err := unix.MemfdCreate("source", unix.MFD_CLOEXEC)
-	r.ok(err)
-	defer unix.Close(source)
-	r.write(source, data, 0)
-	_, err = unix.Pread(source, mem[at:], 0)
-	r.ok(err)
-	return mem
-}
