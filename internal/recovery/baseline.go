@@ -183,8 +183,9 @@ func (b baseline) formerRefusals(cell scope, now sample) (worst float64) {
 	return max(worst, together.share())
 }
 
-// takenOver returns how far another node, the former leader, has taken over the refusals of a cell. That is the
-// fraction of its usual successes which that node has lost in now, both in the cell's class and in the class rare.
+// takenOver returns how far another node, the former leader, has taken over the refusals of a cell. The parameter rare
+// is the class whose failover is in question. A node may have lost a fraction of its usual successes in each of the
+// two classes. The smaller fraction counts, and the result is that of the node with the greatest one.
 func (b baseline) takenOver(cell scope, rare class, now sample) (most float64) {
 	decline := func(of scope) float64 {
 		usual := b.usual(of).share()

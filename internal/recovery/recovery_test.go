@@ -329,6 +329,7 @@ func TestFailoverOfARareClass(t *testing.T) {
 		"n1 still serves writes":                {"w1+20 w2-5", "w1+20 w2+20", 0},
 		"n1 often had conflicts":                {"w1+14 w1-6 w2-20", "w1-20 w2+20", 1},
 		"only a third node refuses now":         {"w1+20 w2-5 w3+20", "w1+20 w2+20 w3-20", 0},
+		"a third node fails one delete":         {"w1+20 w2-5 w3+20 d3+20", "w1+20 w2+20 w3-20 d3+19 d3-1", 0},
 		"a third node has always refused":       {"w1+20 w2-5 w3-20", "w1+20 w2+20 w3-20", 0},
 		"only the refusals of reads have moved": {"r1+20 r2-20", "r1-20 r2+20", 0},
 	} {
