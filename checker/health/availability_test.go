@@ -169,6 +169,7 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 		"it lies within the injection":    {[]histories.Op{firstDone, next, cure, cured, nextDone}, 0},
 		"the injection ends during it":    {[]histories.Op{firstDone, next, cure, nextDone, cured}, 0},
 		"the cure is never confirmed":     {[]histories.Op{firstDone, cure, next, nextDone}, 0},
+		"it begins during the injection":  {[]histories.Op{firstDone, next, cure, nextDone}, 0},
 		"the first pause is not verified": {[]histories.Op{unverified, next, nextDone}, 0},
 		"the injection is complete first": {[]histories.Op{firstDone, next, nextDone, cure, cured}, 1},
 	} {
@@ -322,7 +323,7 @@ func (d definition) at(i int) at {
 		}
 		s.moved = s.moved || v.Kind == "membership"
 		for _, w := range d.h.Intervals() {
-			if separates(v) && separates(w) && w.Cure >= 0 && w.Cure < v.Inject && (!w.CuredWell || w.Over > v.Inject) {
+			if separates(v) && separates(w) && w.Cure >= 0 && w.Inject < v.Inject && w.Cure < v.InForce && (!w.CuredWell || w.Over > v.Inject) {
 				s.turns++
 			}
 		}

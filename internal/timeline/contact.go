@@ -92,7 +92,7 @@ func gapBefore(i int, active []effect) bool {
 			if later.fault.Inject == earlier.fault.Inject || !earlier.separates() || !later.separates() {
 				continue
 			}
-			if later.fault.Inject == i && earliestEnd < i || earlier.fault.Possibly.To == i && earliestEnd < later.fault.Certainly.From {
+			if (later.fault.Inject == i || earlier.fault.Possibly.To == i) && earliestEnd < later.fault.Certainly.From {
 				return true
 			}
 		}

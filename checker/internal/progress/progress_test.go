@@ -108,7 +108,7 @@ func TestGapBetweenFaultsEndsAGroup(t *testing.T) {
 	first := []histories.Op{op("1", histories.Inject, histories.Invoke), op("1", histories.Inject, histories.OK)}
 	cure, cured := op("1", histories.Cure, histories.Invoke), op("1", histories.Cure, histories.OK)
 	next, nextDone := op("2", histories.Inject, histories.Invoke), op("2", histories.Inject, histories.OK)
-	for want, order := range map[int][]histories.Op{1: {next, nextDone, cure, cured}, 2: {next, cure, cured, nextDone}} {
+	for want, order := range map[int][]histories.Op{1: {next, nextDone, cure, cured}, 2: {cure, next, nextDone}, 3: {cure, next, cured, nextDone}} {
 		h := checkertest.History(t, append(first[:2:2], order...))
 		line := Timeline{h: h, contact: timeline.Of(h).Contact([]string{"n1", "n2"})}
 		if got := line.Groups(0); len(got) != want {

@@ -151,7 +151,7 @@ func (c *cluster) down(node int32, from, to int) bool {
 	return crashed && (crash.To == histories.Never || c.between(to, crash.To) > margin)
 }
 
-// cut reports whether one of two nodes certainly did not hear the other between two ops, and around them.
+// cut reports whether a single verified fault kept one of two nodes from hearing the other between two ops, and around them.
 func (c *cluster) cut(a, b int32, from, to int) bool {
 	return slices.ContainsFunc(c.line.Faults, func(f timeline.Fault) bool {
 		if !f.Certainly.Contains(from) || !f.Certainly.Contains(c.after(to, margin)) || c.between(f.Certainly.From, from) < margin {
