@@ -66,6 +66,7 @@ func startMapper() error {
 	defer theirs.Close()
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env, cmd.ExtraFiles = append(os.Environ(), mapperVariable+"=1"), []*os.File{theirs}
+	cmd.Stderr = os.Stderr
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	mapper.socket, mapper.requests, mapper.errors = sockets[0], gob.NewEncoder(in), gob.NewDecoder(out)
@@ -81,7 +82,7 @@ func serveMappings() {
 			if r.Msync != 0 {
 				err = unix.Msync(memory[r.ID], r.Msync)
 			}
-			// An earlier close would have sent the dirty pages. This one fails after a power loss.
+			// On kernels without FOPEN_NOFLUSH, a close sends dirty pages, and fails after a power loss. So it comes last.
 			defer unix.Close(files[r.ID])
 			return errors.Join(err, unix.Munmap(memory[r.ID]))
 		}
