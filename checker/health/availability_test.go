@@ -157,7 +157,8 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 	next, nextDone := injection(10*second, "2", "pause", "n2")
 	cure, cured := first, firstDone
 	cure.F, cure.Time, cured.F, cured.Time = histories.Cure, 10*second, histories.Cure, 10*second
-	unverified := firstDone
+	unverified, failed := firstDone, nextDone
+	failed.Type, failed.Value = histories.Fail, checkertest.Raw(`{"id":"2"}`)
 	unverified.Value = checkertest.Raw(`{"id":"1","verified":false}`)
 	for name, c := range map[string]struct {
 		order []histories.Op // the ops after the first pause's invocation
@@ -170,6 +171,7 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 		"the injection ends during it":    {[]histories.Op{firstDone, next, cure, nextDone, cured}, 0},
 		"the cure is never confirmed":     {[]histories.Op{firstDone, cure, next, nextDone}, 0},
 		"it begins during the injection":  {[]histories.Op{firstDone, next, cure, nextDone}, 0},
+		"the injection fails":             {[]histories.Op{firstDone, next, failed}, 1},
 		"the first pause is not verified": {[]histories.Op{unverified, next, nextDone}, 0},
 		"the injection is complete first": {[]histories.Op{firstDone, next, nextDone, cure, cured}, 1},
 	} {
@@ -186,6 +188,11 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 		ops = append(ops, c.order[1:]...)
 		request(11*second, second, histories.Info)
 		request(12*second, second, histories.Info)
+		if !slices.ContainsFunc(c.order, func(op histories.Op) bool { return op.F == histories.Cure }) { // the first pause ends later
+			begin, end := cure, cured
+			begin.Time, end.Time = 20*second, 20*second
+			ops = append(ops, begin, end)
+		}
 		o := AvailabilityOptions{
 			Nodes:    map[string]string{"n1": "", "n2": "", "n3": ""},
 			Services: []Service{{Doc: "reads", Needs: map[string]string{"": "majority"}, Settles: 5 * time.Second}},

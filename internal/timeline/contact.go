@@ -37,7 +37,7 @@ type State struct {
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
 
-	// Gap says that more nodes may have been in contact before this state than the previous state shows.
+	// Gap says that more nodes may have been in contact before or during this state than the states show.
 	// A fault that separates nodes may have been over before another such fault was certainly in force.
 	Gap bool
 }
@@ -92,7 +92,8 @@ func gapBefore(i int, active []effect) bool {
 			if later.fault.Inject == earlier.fault.Inject || !earlier.separates() || !later.separates() {
 				continue
 			}
-			if (later.fault.Inject == i || earlier.fault.Possibly.To == i) && earliestEnd < later.fault.Certainly.From {
+			uncertainUntil := min(later.fault.Certainly.From, later.fault.Possibly.To)
+			if (later.fault.Inject == i || earlier.fault.Possibly.To == i) && earliestEnd < uncertainUntil {
 				return true
 			}
 		}

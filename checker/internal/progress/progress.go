@@ -155,7 +155,7 @@ type Group struct {
 }
 
 // Groups returns the successive groups of a node. A group has no nodes while that node is out of
-// service. Each state that follows a gap between two faults begins a new group, even with the same nodes.
+// service. Each state with timeline.State.Gap begins a new group, even with the same nodes.
 func (t *Timeline) Groups(node int) (all []Group) {
 	for k, s := range t.contact.States {
 		g := Group{From: s.From, To: t.end(k)}
