@@ -157,7 +157,8 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 	next, nextDone := injection(10*second, "2", "pause", "n2")
 	cure, cured := first, firstDone
 	cure.F, cure.Time, cured.F, cured.Time = histories.Cure, 10*second, histories.Cure, 10*second
-	unverified, failed := firstDone, nextDone
+	unverified, nextUnverified, failed := firstDone, nextDone, nextDone
+	nextUnverified.Value = checkertest.Raw(`{"id":"2","verified":false}`)
 	failed.Type, failed.Value = histories.Fail, checkertest.Raw(`{"id":"2"}`)
 	unverified.Value = checkertest.Raw(`{"id":"1","verified":false}`)
 	for name, c := range map[string]struct {
@@ -173,6 +174,7 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 		"it begins during the injection":  {[]histories.Op{firstDone, next, cure, nextDone}, 0},
 		"the injection fails":             {[]histories.Op{firstDone, next, failed}, 1},
 		"the first pause is not verified": {[]histories.Op{unverified, next, nextDone}, 0},
+		"only the first one is verified":  {[]histories.Op{firstDone, next, nextUnverified}, 1},
 		"the injection is complete first": {[]histories.Op{firstDone, next, nextDone, cure, cured}, 1},
 	} {
 		ops := []histories.Op{first, c.order[0]}
@@ -240,7 +242,7 @@ func outages(r *rand.Rand) (ops []histories.Op) {
 			active[fmt.Sprint(id)] = kind
 			ops = append(ops, op)
 			op.Type = histories.OK
-			op.Value = histories.Encode(map[string]any{"id": fmt.Sprint(id), "verified": true})
+			op.Value = histories.Encode(map[string]any{"id": fmt.Sprint(id), "verified": r.IntN(8) > 0})
 			ops = append(ops, op)
 		case luck == 1 && len(active) > 0:
 			ids := slices.Sorted(maps.Keys(active))
@@ -306,11 +308,32 @@ type definition struct {
 type at struct {
 	out, mute, deaf map[string]bool // deaf: "n1 n2" if n1 does not hear n2
 	rough, moved    bool
-	turns           int // crashes, restarts and gaps between faults until then
+	turns           int // crashes, restarts, and beginnings and ends of gaps between faults until then
 }
 
-func separates(v histories.Interval) bool {
-	return slices.Contains([]string{"kill", "pause", "membership", "partition"}, v.Kind)
+// gaps returns the pairs of faults that separate nodes, of which after op i the first may be over
+// and the second may not be in force yet.
+func (d definition) gaps(i int) (pairs [][2]int) {
+	var ending, beginning []int
+	for _, v := range d.h.Intervals() {
+		if v.Inject > i || v.CuredWell && v.Over <= i || !slices.Contains([]string{"kill", "pause", "membership", "partition"}, v.Kind) {
+			continue
+		}
+		if !v.Verified || v.Cure >= 0 && v.Cure <= i {
+			ending = append(ending, v.Inject)
+		}
+		if !v.Verified || v.InForce > i {
+			beginning = append(beginning, v.Inject)
+		}
+	}
+	for _, a := range ending {
+		for _, b := range beginning {
+			if a != b {
+				pairs = append(pairs, [2]int{a, b})
+			}
+		}
+	}
+	return pairs
 }
 
 func (d definition) at(i int) at {
@@ -319,6 +342,9 @@ func (d definition) at(i int) at {
 	}
 	s := at{map[string]bool{}, map[string]bool{}, map[string]bool{}, false, false, 0}
 	for k := range i + 1 {
+		if d.h.Process(k).Nemesis() && !slices.Equal(d.gaps(k-1), d.gaps(k)) {
+			s.turns++
+		}
 		if p := d.h.Process(k); d.h.F(k) == histories.CrashRecord || d.h.F(k) == histories.RestartRecord {
 			s.out[p.String()] = d.h.F(k) == histories.CrashRecord
 			s.turns++
@@ -329,17 +355,7 @@ func (d definition) at(i int) at {
 			continue
 		}
 		s.moved = s.moved || v.Kind == "membership"
-		for _, w := range d.h.Intervals() {
-			if separates(v) && separates(w) && w.Cure >= 0 && w.Inject < v.Inject && w.Cure < v.InForce && (!w.CuredWell || w.Over > v.Inject) {
-				s.turns++
-			}
-		}
 		if v.Over >= 0 && v.CuredWell && v.Over <= i {
-			for _, w := range d.h.Intervals() {
-				if separates(v) && separates(w) && w.Inject < v.Over && w.InForce > v.Cure {
-					s.turns++
-				}
-			}
 			continue
 		}
 		var f struct {

@@ -15,10 +15,12 @@ type Contact struct {
 	*Timeline
 	Nodes  []string
 	States []State // ascending; the first begins with the history
+
+	effects []effect // in the order of their injection
 }
 
-// State is the state of the cluster between two changes: the begin or the end of a fault,
-// a crash or a restart.
+// State is the state of the cluster between two changes: the begin or the end of a fault or of
+// a gap between faults, a crash or a restart.
 type State struct {
 	From int            // index of the op with which it begins
 	At   histories.Time // time at which it begins
@@ -37,8 +39,9 @@ type State struct {
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
 
-	// Gap says that more nodes may have been in contact before or during this state than the states show.
-	// A fault that separates nodes may have been over before another such fault was certainly in force.
+	// Gap says that a gap between faults begins or ends with this state. In a gap, one fault that separates
+	// nodes may be over already, while another may not be in force yet. More nodes may then be in contact
+	// than the states show.
 	Gap bool
 }
 
@@ -58,10 +61,11 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 		down[n], turns = t.Down(node), slices.Concat(turns, t.Lives[node], t.Restarts[node])
 	}
 	slices.Sort(turns)
-	changes = append(changes, turns...)
+	gaps := gapBounds(effects)
+	changes = slices.Concat(changes, turns, gaps)
 	slices.Sort(changes)
 
-	c := &Contact{Timeline: t, Nodes: nodes}
+	c := &Contact{Timeline: t, Nodes: nodes, effects: effects}
 	var active []effect
 	for _, i := range slices.Compact(changes) {
 		if i == histories.Never {
@@ -70,8 +74,9 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 		if len(effects) > 0 && effects[0].fault.Inject == i {
 			active, effects = append(active, effects[0]), effects[1:]
 		}
-		s := State{From: i, Turns: sort.SearchInts(turns, i+1), Gap: gapBefore(i, active)}
 		active = slices.DeleteFunc(active, func(e effect) bool { return e.fault.Possibly.To == i })
+		s := State{From: i, Turns: sort.SearchInts(turns, i+1)}
+		_, s.Gap = slices.BinarySearch(gaps, i)
 		if i > 0 || len(active) > 0 { // otherwise the state has lasted since the run began
 			s.At = t.harnessTime(i)
 		}
@@ -83,22 +88,28 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 	return c
 }
 
-// gapBefore returns State.Gap for the state that begins with op i. active includes the faults that begin or end with that op.
-// A gap counts both when the later fault begins and when the earlier one ends, since a slow heal may have acted at any time.
-func gapBefore(i int, active []effect) bool {
-	for _, earlier := range active {
-		earliestEnd := max(earlier.fault.Inject, earlier.fault.Certainly.To)
-		for _, later := range active {
-			if later.fault.Inject == earlier.fault.Inject || !earlier.separates() || !later.separates() {
-				continue
+// gapBounds returns the ops at which a gap between faults begins or ends, in ascending order. See State.Gap.
+func gapBounds(effects []effect) (ops []int) {
+	add := func(ending, beginning Fault) {
+		from := max(ending.Inject, ending.Certainly.To, beginning.Inject)
+		to := min(ending.Possibly.To, beginning.Certainly.From, beginning.Possibly.To)
+		if from < to {
+			ops = append(ops, from, to)
+		}
+	}
+	for k, a := range effects {
+		for _, b := range effects[k+1:] {
+			if b.fault.Inject > a.fault.Possibly.To {
+				break
 			}
-			uncertainUntil := min(later.fault.Certainly.From, later.fault.Possibly.To)
-			if (later.fault.Inject == i || earlier.fault.Possibly.To == i) && earliestEnd < uncertainUntil {
-				return true
+			if a.separates() && b.separates() {
+				add(a.fault, b.fault)
+				add(b.fault, a.fault)
 			}
 		}
 	}
-	return false
+	slices.Sort(ops)
+	return ops
 }
 
 // harnessTime returns the time of the last op of a client or a nemesis up to op i. Nodes in
@@ -123,11 +134,11 @@ type effect struct {
 	} `json:"params"`
 }
 
+// takesOut reports whether the fault takes its victims out of service. A node with a faulty disk still takes part.
+func (e effect) takesOut() bool { return e.fault.Traits().Halts && !e.fault.Traits().Files }
+
 // separates reports whether the fault takes nodes out of contact with others.
-func (e effect) separates() bool {
-	traits := e.fault.Traits()
-	return traits.Halts && !traits.Files || traits.Cuts && !traits.Clients
-}
+func (e effect) separates() bool { return e.takesOut() || e.fault.Traits().Cuts }
 
 // harmless reports whether nodes in contact still work together under the fault. Links of
 // that quality are ordinary.
@@ -152,7 +163,7 @@ func (c *Contact) add(s State, active []effect) {
 	for _, e := range active {
 		f := e.fault
 		switch traits := f.Traits(); {
-		case traits.Halts && !traits.Files:
+		case e.takesOut():
 			c.mark(s.Out, f.Targets)
 			s.Admin = s.Admin || traits.Admin
 		case traits.Clients:
@@ -217,6 +228,17 @@ func (s *State) join(n int) {
 		})
 		s.Whole = append(s.Whole, whole)
 	}
+}
+
+// CertainlyCut returns the ops at which a verified fault kept node i from hearing node j.
+func (c *Contact) CertainlyCut(i, j int) Periods[int] {
+	var periods []Period[int]
+	for _, e := range c.effects {
+		if e.fault.Traits().Cuts && slices.Contains(e.Params.Drop[c.Nodes[i]], c.Nodes[j]) {
+			periods = append(periods, e.fault.Certainly)
+		}
+	}
+	return Union(periods)
 }
 
 // During returns the number of the state in which op i falls.

@@ -30,12 +30,6 @@ func (f Fault) Param(name string) []byte {
 // Drifts reports whether the fault makes the clocks of its victims run too fast or too slowly.
 func (f Fault) Drifts() bool { return f.Traits().Skews && text(f.Param("shape")) == "drift" }
 
-// Drops reports whether the fault keeps node from hearing peer.
-func (f Fault) Drops(node, peer string) (drops bool) {
-	jsontext.Elements(jsontext.Field(f.Param("drop"), node), func(name []byte) { drops = drops || text(name) == peer })
-	return drops && f.Traits().Cuts
-}
-
 // readFaults reads the faults, given the indices of all ops of nemeses.
 func (t *Timeline) readFaults(nemesis []int) {
 	named := t.h.Intervals()

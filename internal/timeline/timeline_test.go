@@ -101,6 +101,25 @@ func (m *model) step() {
 	}
 }
 
+// gaps returns the pairs of faults that may both be in force after op i, although the first will never again
+// be known to be, and the second has not yet been. All kinds of the model separate nodes.
+func (m *model) gaps(i int) (pairs [][2]int) {
+	if i < 0 {
+		return nil
+	}
+	certainIn := func(snapshots []snapshot, k int) bool {
+		return slices.ContainsFunc(snapshots, func(s snapshot) bool { return k < len(s.faults) && s.faults[k].certain })
+	}
+	for a, ending := range m.after[i].faults {
+		for b, beginning := range m.after[i].faults {
+			if a != b && ending.possibly && beginning.possibly && !certainIn(m.after[i:], a) && !certainIn(m.after[:i+1], b) {
+				pairs = append(pairs, [2]int{a, b})
+			}
+		}
+	}
+	return pairs
+}
+
 func of(t *testing.T, ops ...histories.Op) *Timeline {
 	t.Helper()
 	h, err := histories.Of(ops...)
@@ -138,6 +157,8 @@ func TestAgreesWithModel(t *testing.T) {
 				late = late || m.after[j].late > 0 && time.Duration(j-i)*time.Second <= m.after[j].late
 			}
 			want("late", line.LateBetween(i, i, time.Second), late)
+			state := contact.States[contact.During(i)]
+			want("the bound of a gap", state.From == i && state.Gap, !slices.Equal(m.gaps(i-1), m.gaps(i)))
 			if !m.ops[i].Process.Client() {
 				continue
 			}
@@ -157,7 +178,7 @@ func TestAgreesWithModel(t *testing.T) {
 				want(node+" down", line.Down(node).Contains(i), s.down[n])
 				want(node+" removed", line.Removed(node).Contains(i), some(func(f modelFault) bool { return !f.cured && f.kind == "membership" && f.node == node }))
 				out := some(func(f modelFault) bool { return f.possibly && f.kind != "partition" && f.node == node })
-				want(node+" out of service", contact.States[contact.During(i)].Out[n], out || s.down[n])
+				want(node+" out of service", state.Out[n], out || s.down[n])
 				since := m.ops[line.Started(node, i)+1 : i+1]
 				want(node+" restarted since its start", slices.ContainsFunc(since, recordOf(node, histories.RestartRecord)), false)
 				want(node+" crashed before", line.Lives.Of(node, i, i) > 0, slices.ContainsFunc(m.ops[:i], recordOf(node, histories.CrashRecord)))

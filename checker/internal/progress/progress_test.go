@@ -108,11 +108,18 @@ func TestGapBetweenFaultsEndsAGroup(t *testing.T) {
 	first := []histories.Op{op("1", histories.Inject, histories.Invoke), op("1", histories.Inject, histories.OK)}
 	cure, cured := op("1", histories.Cure, histories.Invoke), op("1", histories.Cure, histories.OK)
 	next, nextDone := op("2", histories.Inject, histories.Invoke), op("2", histories.Inject, histories.OK)
-	for want, order := range map[int][]histories.Op{1: {next, nextDone, cure, cured}, 2: {cure, next, nextDone}, 3: {cure, next, cured, nextDone}} {
-		h := checkertest.History(t, append(first[:2:2], order...))
+	for _, c := range []struct {
+		order []histories.Op // from op 2 on
+		want  []int          // the first op of each group
+	}{
+		{[]histories.Op{next, nextDone, cure, cured}, []int{0}},
+		{[]histories.Op{cure, next, nextDone}, []int{0, 3, 4}},
+		{[]histories.Op{next, cure, cured, nextDone}, []int{0, 3, 4}},
+	} {
+		h := checkertest.History(t, append(first[:2:2], c.order...))
 		line := Timeline{h: h, contact: timeline.Of(h).Contact([]string{"n1", "n2"})}
-		if got := line.Groups(0); len(got) != want {
-			t.Errorf("groups of n1: %v, want %d", got, want)
+		if got := line.Groups(0); !slices.EqualFunc(got, c.want, func(g Group, from int) bool { return g.From == from }) {
+			t.Errorf("groups of n1: %v, want them to begin at the ops %v", got, c.want)
 		}
 	}
 }

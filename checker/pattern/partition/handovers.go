@@ -151,12 +151,11 @@ func (c *cluster) down(node int32, from, to int) bool {
 	return crashed && (crash.To == histories.Never || c.between(to, crash.To) > margin)
 }
 
-// cut reports whether a single verified fault kept one of two nodes from hearing the other between two ops, and around them.
+// cut reports whether one of two nodes certainly did not hear the other between two ops, and around them.
 func (c *cluster) cut(a, b int32, from, to int) bool {
-	return slices.ContainsFunc(c.line.Faults, func(f timeline.Fault) bool {
-		if !f.Certainly.Contains(from) || !f.Certainly.Contains(c.after(to, margin)) || c.between(f.Certainly.From, from) < margin {
-			return false
-		}
-		return f.Drops(c.names[a], c.names[b]) || f.Drops(c.names[b], c.names[a])
-	})
+	covers := func(p timeline.Period[int]) bool {
+		return p.Contains(from) && c.between(p.From, from) >= margin && p.Contains(c.after(to, margin))
+	}
+	return slices.ContainsFunc(c.contact.CertainlyCut(int(a), int(b)), covers) ||
+		slices.ContainsFunc(c.contact.CertainlyCut(int(b), int(a)), covers)
 }

@@ -17,6 +17,7 @@ type scenario struct {
 	down          string              // crashes at 1 s
 	drop          map[string][]string // a partition from 1 s on
 	unverified    bool                // the partition may have had no effect
+	replaced      []string            // the order in which, at 3.8 s, an equal partition is injected and the first is cured
 	leaves        bool                // n3 leaves the group at 1 s
 	released, own int                 // when n3 releases the shard and n4 owns it, in tenths of a second; 0: never
 	hangs         func(f string, key int) bool
@@ -31,12 +32,13 @@ func (m scenario) ops() (ops []histories.Op) {
 		record("n1", "map", map[string]any{"epoch": epoch, "assign": map[string]string{"a": to, "b": "n5"}, "ranges": map[string]any{"a": []int{0, 100}, "b": []any{100, nil}}})
 	}
 	shard := func(node, f, name string, epoch int) { record(node, f, map[string]any{"shard": name, "epoch": epoch}) }
-	inject := func(kind string, value map[string]any) {
-		value["id"], value["kind"], value["verified"] = kind, kind, !m.unverified
+	nemesis := func(f, id, kind string, value map[string]any) {
+		value["id"], value["kind"], value["verified"] = id, kind, !m.unverified
 		for _, typ := range []histories.Type{histories.Invoke, histories.OK} {
-			ops = append(ops, histories.Op{Time: now, Process: histories.Named("nemesis/" + kind), Type: typ, F: histories.Inject, Value: histories.Encode(value)})
+			ops = append(ops, histories.Op{Time: now, Process: histories.Named("nemesis/" + id), Type: typ, F: f, Value: histories.Encode(value)})
 		}
 	}
+	partition := map[string]any{"params": map[string]any{"drop": m.drop}}
 	assign(1, "n3")
 	shard("n3", "own", "a", 1)
 	shard("n5", "own", "b", 1)
@@ -47,10 +49,15 @@ func (m scenario) ops() (ops []histories.Op) {
 			record(m.down, histories.CrashRecord, map[string]any{})
 		}
 		if step == 10 && m.drop != nil {
-			inject("partition", map[string]any{"params": map[string]any{"drop": m.drop}})
+			nemesis(histories.Inject, "first", "partition", partition)
+		}
+		if step == 38 {
+			for _, f := range m.replaced {
+				nemesis(f, map[string]string{histories.Inject: "second", histories.Cure: "first"}[f], "partition", partition)
+			}
 		}
 		if step == 10 && m.leaves {
-			inject("membership", map[string]any{"targets": []string{"n3"}})
+			nemesis(histories.Inject, "leave", "membership", map[string]any{"targets": []string{"n3"}})
 		}
 		if step == 40 {
 			if assign(2, "n4"); m.down != "n5" {
@@ -104,6 +111,9 @@ func TestProgressDuringMoves(t *testing.T) {
 		{"the new owner cannot learn the map", scenario{drop: map[string][]string{"n4": {"n1"}}}, ""},
 		{"the old owner does not wait for one that is down", scenario{down: "n4", released: 41}, "unavailable"},
 		{"nor for one that is cut off", scenario{drop: apart, released: 41}, "unavailable"},
+		{"nor if the other direction is cut", scenario{drop: map[string][]string{"n4": {"n3"}}, released: 41}, "unavailable"},
+		{"nor if two partitions overlap", scenario{drop: apart, replaced: []string{histories.Inject, histories.Cure}, released: 41}, "unavailable"},
+		{"the owners meet between two partitions", scenario{drop: apart, replaced: []string{histories.Cure, histories.Inject}, released: 41, own: 42}, ""},
 		{"the new owner may not be cut off", scenario{drop: apart, unverified: true, released: 41, own: 42}, ""},
 	} {
 		h := checkertest.History(t, c.ops())
