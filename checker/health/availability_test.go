@@ -177,32 +177,52 @@ func TestGapBetweenFaultsIsAChange(t *testing.T) {
 		"only the first one is verified":  {[]histories.Op{firstDone, next, nextUnverified}, 1},
 		"the injection is complete first": {[]histories.Op{firstDone, next, nextDone, cure, cured}, 1},
 	} {
-		ops := []histories.Op{first, c.order[0]}
-		request := func(at, took histories.Time, outcome histories.Type) {
-			op := histories.Op{Time: at, Process: histories.Process(len(ops)), Type: histories.Invoke, F: "read", Node: "n1"}
-			end := op
-			end.Time, end.Type = at+took, outcome
-			ops = append(ops, op, end)
-		}
-		for range 10 {
-			request(9*second, 0, histories.OK)
-		}
-		ops = append(ops, c.order[1:]...)
-		request(11*second, second, histories.Info)
-		request(12*second, second, histories.Info)
+		ops := slices.Concat([]histories.Op{first, c.order[0]}, servedReads(9*second), c.order[1:], lostReads(11*second))
 		if !slices.ContainsFunc(c.order, func(op histories.Op) bool { return op.F == histories.Cure }) { // the first pause ends later
 			begin, end := cure, cured
 			begin.Time, end.Time = 20*second, 20*second
 			ops = append(ops, begin, end)
 		}
-		o := AvailabilityOptions{
-			Nodes:    map[string]string{"n1": "", "n2": "", "n3": ""},
-			Services: []Service{{Doc: "reads", Needs: map[string]string{"": "majority"}, Settles: 5 * time.Second}},
-		}
-		if r := Availability(o).Check(t.Context(), checkertest.History(t, ops)); len(r.Anomalies) != c.want {
+		if r := Availability(majorityOfThree).Check(t.Context(), checkertest.History(t, ops)); len(r.Anomalies) != c.want {
 			t.Errorf("%s: got %v, want %d anomalies", name, r.Anomalies, c.want)
 		}
 	}
+}
+
+// The election may begin at any time in a gap between two pauses, even if the gap is longer than the settling time.
+func TestNoDutyWithinAGap(t *testing.T) {
+	const second = histories.Time(time.Second)
+	first, firstDone := injection(0, "1", "pause", "n2")
+	next, nextDone := injection(10*second, "2", "pause", "n2")
+	cure, cured := first, firstDone
+	cure.F, cure.Time, cured.F, cured.Time, nextDone.Time = histories.Cure, 10*second, histories.Cure, 20*second, 20*second
+	ops := slices.Concat([]histories.Op{first, firstDone}, servedReads(9*second), []histories.Op{cure, next}, lostReads(16*second), []histories.Op{cured, nextDone})
+	if r := Availability(majorityOfThree).Check(t.Context(), checkertest.History(t, ops)); len(r.Anomalies) > 0 {
+		t.Errorf("got %v, want no anomaly", r.Anomalies)
+	}
+}
+
+var majorityOfThree = AvailabilityOptions{
+	Nodes:    map[string]string{"n1": "", "n2": "", "n3": ""},
+	Services: []Service{{Doc: "reads", Needs: map[string]string{"": "majority"}, Settles: 5 * time.Second}},
+}
+
+// servedReads returns ten reads that n1 serves at once.
+func servedReads(at histories.Time) []histories.Op {
+	return slices.Repeat([]histories.Op{
+		{Time: at, Type: histories.Invoke, F: "read", Node: "n1"},
+		{Time: at, Type: histories.OK, F: "read", Node: "n1"},
+	}, 10)
+}
+
+// lostReads returns two successive reads at n1 that time out after a second each.
+func lostReads(at histories.Time) (ops []histories.Op) {
+	for _, client := range []histories.Process{1, 2} {
+		ops = append(ops, histories.Op{Time: at, Process: client, Type: histories.Invoke, F: "read", Node: "n1"})
+		at = at.Add(time.Second)
+		ops = append(ops, histories.Op{Time: at, Process: client, Type: histories.Info, F: "read", Node: "n1"})
+	}
+	return ops
 }
 
 // outages returns the history of a random cluster of four nodes, with faults and requests.
@@ -308,12 +328,11 @@ type definition struct {
 type at struct {
 	out, mute, deaf map[string]bool // deaf: "n1 n2" if n1 does not hear n2
 	rough, moved    bool
-	turns           int // crashes, restarts, and beginnings and ends of gaps between faults until then
+	turns           int // crashes and restarts until then
 }
 
-// gaps returns the pairs of faults that separate nodes, of which after op i the first may be over
-// and the second may not be in force yet.
-func (d definition) gaps(i int) (pairs [][2]int) {
+// gap reports whether after op i one fault that separates nodes may be over, while another may not be in force yet.
+func (d definition) gap(i int) bool {
 	var ending, beginning []int
 	for _, v := range d.h.Intervals() {
 		if v.Inject > i || v.CuredWell && v.Over <= i || !slices.Contains([]string{"kill", "pause", "membership", "partition"}, v.Kind) {
@@ -326,14 +345,7 @@ func (d definition) gaps(i int) (pairs [][2]int) {
 			beginning = append(beginning, v.Inject)
 		}
 	}
-	for _, a := range ending {
-		for _, b := range beginning {
-			if a != b {
-				pairs = append(pairs, [2]int{a, b})
-			}
-		}
-	}
-	return pairs
+	return len(ending) > 0 && len(beginning) > 0 && (len(ending) > 1 || !slices.Equal(ending, beginning))
 }
 
 func (d definition) at(i int) at {
@@ -342,9 +354,6 @@ func (d definition) at(i int) at {
 	}
 	s := at{map[string]bool{}, map[string]bool{}, map[string]bool{}, false, false, 0}
 	for k := range i + 1 {
-		if d.h.Process(k).Nemesis() && !slices.Equal(d.gaps(k-1), d.gaps(k)) {
-			s.turns++
-		}
 		if p := d.h.Process(k); d.h.F(k) == histories.CrashRecord || d.h.F(k) == histories.RestartRecord {
 			s.out[p.String()] = d.h.F(k) == histories.CrashRecord
 			s.turns++
@@ -438,7 +447,7 @@ func (d definition) serves(i int, n, holder string) bool {
 			return false
 		}
 	}
-	return !s.rough
+	return !s.rough && !d.gap(i)
 }
 
 // since returns the first op since which n can serve a request that ends at op i, with the

@@ -132,7 +132,7 @@ func (d *duties) must(k duty) bool {
 		return false
 	case len(d.Needs) == 0:
 		return true
-	case s.Rough || s.Admin:
+	case s.Rough || s.Admin || s.Gap:
 		return false
 	case d.partial(k):
 		return d.survives(&s, k.node)

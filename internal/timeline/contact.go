@@ -39,9 +39,8 @@ type State struct {
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
 
-	// Gap says that a gap between faults begins or ends with this state. In a gap, one fault that separates
-	// nodes may be over already, while another may not be in force yet. More nodes may then be in contact
-	// than the states show.
+	// Gap says that the state is a gap between two faults that separate nodes: one may be over already, and
+	// the other may not be in force yet. More nodes may then be in contact than the state shows.
 	Gap bool
 }
 
@@ -61,8 +60,11 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 		down[n], turns = t.Down(node), slices.Concat(turns, t.Lives[node], t.Restarts[node])
 	}
 	slices.Sort(turns)
-	gaps := gapBounds(effects)
-	changes = slices.Concat(changes, turns, gaps)
+	changes = append(changes, turns...)
+	gaps := gapsBetween(effects)
+	for _, gap := range gaps {
+		changes = append(changes, gap.From, gap.To)
+	}
 	slices.Sort(changes)
 
 	c := &Contact{Timeline: t, Nodes: nodes, effects: effects}
@@ -75,8 +77,7 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 			active, effects = append(active, effects[0]), effects[1:]
 		}
 		active = slices.DeleteFunc(active, func(e effect) bool { return e.fault.Possibly.To == i })
-		s := State{From: i, Turns: sort.SearchInts(turns, i+1)}
-		_, s.Gap = slices.BinarySearch(gaps, i)
+		s := State{From: i, Turns: sort.SearchInts(turns, i+1), Gap: gaps.Covers(i, i+1)}
 		if i > 0 || len(active) > 0 { // otherwise the state has lasted since the run began
 			s.At = t.harnessTime(i)
 		}
@@ -88,13 +89,14 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 	return c
 }
 
-// gapBounds returns the ops at which a gap between faults begins or ends, in ascending order. See State.Gap.
-func gapBounds(effects []effect) (ops []int) {
+// gapsBetween returns the periods in which State.Gap holds. The effects must be in the order of their injection.
+func gapsBetween(effects []effect) Periods[int] {
+	var gaps []Period[int]
 	add := func(ending, beginning Fault) {
 		from := max(ending.Inject, ending.Certainly.To, beginning.Inject)
 		to := min(ending.Possibly.To, beginning.Certainly.From, beginning.Possibly.To)
 		if from < to {
-			ops = append(ops, from, to)
+			gaps = append(gaps, Period[int]{from, to})
 		}
 	}
 	for k, a := range effects {
@@ -108,8 +110,7 @@ func gapBounds(effects []effect) (ops []int) {
 			}
 		}
 	}
-	slices.Sort(ops)
-	return ops
+	return Union(gaps)
 }
 
 // harnessTime returns the time of the last op of a client or a nemesis up to op i. Nodes in
@@ -273,9 +274,9 @@ func (c *Contact) Steady(call histories.Span, settling time.Duration, i int, oth
 }
 
 // SameGroup reports whether node i has the same group in two successive states, given by
-// their numbers. No process may have ended or begun in between, and there may be no gap between faults.
+// their numbers. No process may have ended or begun in between.
 func (c *Contact) SameGroup(i, a, b int) bool {
-	if c.States[a].Turns != c.States[b].Turns || c.States[b].Gap {
+	if c.States[a].Turns != c.States[b].Turns {
 		return false
 	}
 	x, y := c.States[a].Group, c.States[b].Group

@@ -101,23 +101,20 @@ func (m *model) step() {
 	}
 }
 
-// gaps returns the pairs of faults that may both be in force after op i, although the first will never again
-// be known to be, and the second has not yet been. All kinds of the model separate nodes.
-func (m *model) gaps(i int) (pairs [][2]int) {
-	if i < 0 {
-		return nil
-	}
+// gap reports whether two faults may be in force after op i, although one will never again be known to be,
+// and the other has not yet been. All kinds of the model separate nodes.
+func (m *model) gap(i int) bool {
 	certainIn := func(snapshots []snapshot, k int) bool {
 		return slices.ContainsFunc(snapshots, func(s snapshot) bool { return k < len(s.faults) && s.faults[k].certain })
 	}
 	for a, ending := range m.after[i].faults {
 		for b, beginning := range m.after[i].faults {
 			if a != b && ending.possibly && beginning.possibly && !certainIn(m.after[i:], a) && !certainIn(m.after[:i+1], b) {
-				pairs = append(pairs, [2]int{a, b})
+				return true
 			}
 		}
 	}
-	return pairs
+	return false
 }
 
 func of(t *testing.T, ops ...histories.Op) *Timeline {
@@ -158,7 +155,7 @@ func TestAgreesWithModel(t *testing.T) {
 			}
 			want("late", line.LateBetween(i, i, time.Second), late)
 			state := contact.States[contact.During(i)]
-			want("the bound of a gap", state.From == i && state.Gap, !slices.Equal(m.gaps(i-1), m.gaps(i)))
+			want("in a gap", state.Gap, m.gap(i))
 			if !m.ops[i].Process.Client() {
 				continue
 			}

@@ -155,16 +155,16 @@ type Group struct {
 }
 
 // Groups returns the successive groups of a node. A group has no nodes while that node is out of
-// service. Each state with timeline.State.Gap begins a new group, even with the same nodes.
+// service, or during a gap between faults, in which its contacts are unknown.
 func (t *Timeline) Groups(node int) (all []Group) {
 	for k, s := range t.contact.States {
 		g := Group{From: s.From, To: t.end(k)}
 		for i, number := range s.Group {
-			if number >= 0 && number == s.Group[node] {
+			if !s.Gap && number >= 0 && number == s.Group[node] {
 				g.Nodes = append(g.Nodes, i)
 			}
 		}
-		if last := len(all) - 1; last >= 0 && !s.Gap && slices.Equal(all[last].Nodes, g.Nodes) {
+		if last := len(all) - 1; last >= 0 && slices.Equal(all[last].Nodes, g.Nodes) {
 			all[last].To = g.To
 		} else {
 			all = append(all, g)

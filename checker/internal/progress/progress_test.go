@@ -110,16 +110,16 @@ func TestGapBetweenFaultsEndsAGroup(t *testing.T) {
 	next, nextDone := op("2", histories.Inject, histories.Invoke), op("2", histories.Inject, histories.OK)
 	for _, c := range []struct {
 		order []histories.Op // from op 2 on
-		want  []int          // the first op of each group
+		want  string         // the first and last op, and the nodes, of each group
 	}{
-		{[]histories.Op{next, nextDone, cure, cured}, []int{0}},
-		{[]histories.Op{cure, next, nextDone}, []int{0, 3, 4}},
-		{[]histories.Op{next, cure, cured, nextDone}, []int{0, 3, 4}},
+		{[]histories.Op{next, nextDone, cure, cured}, "[{0 5 [0]}]"},
+		{[]histories.Op{cure, next, nextDone}, "[{0 3 [0]} {3 4 []} {4 4 [0]}]"},
+		{[]histories.Op{next, cure, cured, nextDone}, "[{0 3 [0]} {3 4 []} {4 5 [0]}]"},
 	} {
 		h := checkertest.History(t, append(first[:2:2], c.order...))
 		line := Timeline{h: h, contact: timeline.Of(h).Contact([]string{"n1", "n2"})}
-		if got := line.Groups(0); !slices.EqualFunc(got, c.want, func(g Group, from int) bool { return g.From == from }) {
-			t.Errorf("groups of n1: %v, want them to begin at the ops %v", got, c.want)
+		if got := fmt.Sprint(line.Groups(0)); got != c.want {
+			t.Errorf("groups of n1: got %s, want %s", got, c.want)
 		}
 	}
 }

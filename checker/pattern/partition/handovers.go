@@ -16,7 +16,8 @@ const (
 	backOff = 15
 	// patientTimes is the limit of a hand-over that has had to wait, as a multiple of Options.Progress.
 	patientTimes = 4
-	// margin is the time by which a partition may begin later or end earlier than its ops.
+	// margin is the time by which an outage must extend beyond a record of a node to count for that record. Messages
+	// may be in flight when a partition begins, and the order of records and of a nemesis's ops is only approximate.
 	margin = 500 * time.Millisecond
 )
 
