@@ -38,7 +38,7 @@ func TestQuiet(t *testing.T) {
 	if none, _ := quiet("--swarm", "--quiet", "0"); none != 0 { // by its former name
 		t.Errorf("--quiet-time 0: the seed draws %v", none)
 	}
-	do(t, "hunt", "total", "--nemesis", "none", "--time-limit", "100ms", "--quiet-time", "0", "--seeds", "1").Want(t, exitVacuous, "torture run total", " --quiet-time 0s ")
+	do(t, "hunt", "total", "--nemesis", "none", "--time-limit", "100ms", "--quiet-time", "0", "--seeds", "1", "--store", t.TempDir()).Want(t, exitVacuous, "torture run total", " --quiet-time 0s ")
 	do(t, "run", "total", "--world", "sim", "--quiet-time", "-1ns").Want(t, exitUsage, "--quiet-time -1ns: want 0s to ")
 	do(t, "run", "total", "--world", "sim", "--quiet-time", "4s", "--time-limit", "4s").Want(t, exitUsage, "--quiet-time 4s leaves clients no time to work: want less than --time-limit (4s)")
 }

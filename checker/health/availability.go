@@ -145,7 +145,8 @@ const patience = time.Second
 //   - They have had the time Service.Settles since the last change, or others of them
 //     served the same operation just before and just after.
 //   - If other nodes are needed, no fault is in force that can keep their messages away for
-//     long, such as loss, and no administrator is changing the cluster.
+//     long, such as loss, and no administrator is changing the cluster. Nor is one fault that
+//     separates nodes being healed while another is being injected.
 //
 // The requests to a node are judged together, and also apart for each set of nodes that
 // were out of contact with it. So a node that needs one certain peer is found, too.

@@ -39,8 +39,9 @@ type State struct {
 	Group []int  // by node: number of its group, which has all nodes in contact with it, directly or not; -1: it is out
 	Whole []bool // by group: each node hears all others directly
 
-	// Gap says that the state is a gap between two faults that separate nodes: one may be over already, and
-	// the other may not be in force yet. More nodes may then be in contact than the state shows.
+	// Gap says that the state may be a gap between two faults that separate nodes: one is being healed while the
+	// other is being injected. An unverified fault counts as both for as long as it lasts. More nodes may then
+	// be in contact than the state shows.
 	Gap bool
 }
 
@@ -89,7 +90,8 @@ func (t *Timeline) Contact(nodes []string, except ...string) *Contact {
 	return c
 }
 
-// gapsBetween returns the periods in which State.Gap holds. The effects must be in the order of their injection.
+// gapsBetween returns the gaps that State.Gap describes. The last op of a period begins the first state after
+// the gap. The effects must be in the order of their injection.
 func gapsBetween(effects []effect) Periods[int] {
 	var gaps []Period[int]
 	add := func(ending, beginning Fault) {
