@@ -29,6 +29,7 @@ type Findings struct {
 	invalid   bool             // an anomaly was reported that is not permitted
 	emptied   bool             // Emptyf was called, so that the verdict is at best Vacuous
 	undecided string           // argument of Undecided: the reason of an Unknown verdict
+	stalled   string           // argument of Stalled: the reason of an Unknown verdict
 	vacuous   string           // argument of Vacuous: the reason of a Vacuous verdict
 	stated    []statedFact     // arguments of With, for the next anomaly
 
@@ -95,6 +96,11 @@ func (f *Findings) Emptyf(kind string, format string, args ...any) {
 // no anomalies, the verdict is then Unknown. An empty reason has no effect.
 func (f *Findings) Undecided(why string) { f.undecided = cmp.Or(why, f.undecided) }
 
+// Stalled sets the reason why the system appears to stand still, or to lack acknowledged data,
+// although it breaks no guarantee that the checker can prove. If there are no anomalies, the verdict
+// is then Unknown, and its reason has the code "standstill". An empty reason has no effect.
+func (f *Findings) Stalled(why string) { f.stalled = cmp.Or(why, f.stalled) }
+
 // Vacuous sets the reason why too little happened for a verdict. If the verdict would be
 // Valid, it becomes Vacuous. An empty reason has no effect.
 func (f *Findings) Vacuous(why string) { f.vacuous = cmp.Or(why, f.vacuous) }
@@ -106,8 +112,8 @@ func (f *Findings) Unknown(err error) Result {
 }
 
 // Result returns the verdict and the findings. The verdict is Invalid if there is an
-// anomaly that is not permitted. Otherwise it is Vacuous or Unknown if Emptyf, Undecided
-// or Vacuous was called, and Valid if none of them was.
+// anomaly that is not permitted. Otherwise it is Vacuous or Unknown if Emptyf, Undecided,
+// Stalled or Vacuous was called, and Valid if none of them was.
 func (f *Findings) Result() Result {
 	r := Result{Checker: f.by.Name, Table: f.Table, Checked: f.checked, Unchecked: f.unchecked, timely: f.by.Timely}
 	if len(f.Stats) > 0 {
@@ -142,6 +148,9 @@ func (f *Findings) Result() Result {
 		}
 	}
 	switch {
+	case f.stalled != "":
+		r.Verdict = Unknown
+		r.because(append(reason.Of(f.undecided, nil), reason.Reason{Code: reason.Standstill, Why: f.stalled})...)
 	case f.emptied:
 		r.Verdict = Vacuous
 		r.because(gaps...)

@@ -9,10 +9,14 @@ import "strings"
 // A Reason is one reason for an unknown or vacuous verdict.
 type Reason struct {
 	// Code is the name of the rule that gave the reason, or the kind of the anomaly that the reason
-	// repeats. It is empty for any other reason of a checker.
+	// repeats, or Standstill. It is empty for any other reason of a checker.
 	Code string `json:"code,omitempty"`
 	Why  string `json:"why"` // the sentence
 }
+
+// Standstill is the code of the reason of an unknown verdict if the system has stopped making progress,
+// or lacks acknowledged data, without a proof that it breaks its guarantee.
+const Standstill = "standstill"
 
 // These entries of Result.Unchecked are amended by workloads, which therefore share their words with the checkers.
 const (
