@@ -1,10 +1,11 @@
 package run
 
 import (
+	"time"
+
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jobs"
-	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -22,28 +23,37 @@ func (tr *Trial) awaitsJobs() bool {
 	return tr.System != nil && tr.Workload.Name == jobs.Name && tr.Workload.CatchUp != nil
 }
 
-// withCatchUp returns g, followed by the operations of the workload's CatchUp, if it has one.
-func (tr *Trial) withCatchUp(g gen.Generator) gen.Generator {
-	if tr.Workload.CatchUp == nil {
-		return g
-	}
-	markFinal := func(op gen.Op) gen.Op {
-		op.Final = true
-		return op
-	}
-	p := tr.params
-	p.CatchUpLimit = tr.extendedPatience()
+// catchUpLimit returns the time for which the workload's CatchUp may wait for data.
+func (tr *Trial) catchUpLimit() time.Duration {
 	switch {
 	case tr.Workload.Name == targets.EventualSet && tr.Manifest.DefaultRecovery:
-		p.CatchUpLimit *= jobsPatience
+		return jobsPatience * tr.extendedPatience()
 	case tr.awaitsJobs():
-		p.CatchUpLimit = 2*tr.Manifest.Recovery + jobsTimeouts*tr.Manifest.Timeout
+		return 2*tr.Manifest.Recovery + jobsTimeouts*tr.Manifest.Timeout
 	}
+	return tr.extendedPatience()
+}
+
+// catchUp returns the operations of the workload's CatchUp, or nil if it has none.
+func (tr *Trial) catchUp() gen.Generator {
+	if tr.Workload.CatchUp == nil {
+		return nil
+	}
+	p := tr.params
+	p.CatchUpLimit = tr.catchUpLimit()
 	catchUp := tr.Workload.CatchUp(p)
 	if catchUp == nil {
-		return g
+		return nil
 	}
-	return rounds.After(g, gen.Clients(gen.TimeLimit(p.CatchUpLimit, gen.Map(markFinal, catchUp))))
+	return asFinal(p.CatchUpLimit, catchUp)
+}
+
+// asFinal returns the operations of g as final operations of clients, for a limited time.
+func asFinal(limit time.Duration, g gen.Generator) gen.Generator {
+	return gen.Clients(gen.TimeLimit(limit, gen.Map(func(op gen.Op) gen.Op {
+		op.Final = true
+		return op
+	}, g)))
 }
 
 // provisional returns the final operations with the mark of reads that may lag, if the workload's CatchUp can

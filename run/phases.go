@@ -97,8 +97,11 @@ func (tr *Trial) phases(start histories.Time, canaries *canary.Phase, load *load
 	if reads := tr.finalReads(); reads != nil {
 		g = rounds.After(g, tr.readBack(reads))
 	}
-	if tr.underLoad() > 0 {
-		return canaries.Hurry(tr.withCatchUp(g))
+	if last := tr.withLastWrites(tr.catchUp(), canaries); last != nil {
+		g = rounds.After(g, last)
 	}
-	return tr.withCatchUp(g)
+	if tr.underLoad() > 0 {
+		return canaries.Hurry(g)
+	}
+	return g
 }

@@ -38,6 +38,16 @@ func bank() Workload {
 	judge := func(p Params) checker.Checker {
 		return enoughCommits(amend(txn.Bank(txn.BankOptions{Accounts: accounts(p), Total: new(int64), NegativeBalances: true}), qualifyBank))
 	}
+	// Each account only gives or only receives, so a balance never returns to an earlier value.
+	transfers := func(p Params, _ []gen.Op) (all []func(int) gen.Op) {
+		for i := range min(len(accounts(p))/2, objects) {
+			from := p.FirstKey + 2*i
+			all = append(all, func(n int) gen.Op {
+				return gen.Op{F: "transfer", Value: histories.Encode(map[string]int{"from": from, "to": from + 1, "amount": 1 + n%amountMax})}
+			})
+		}
+		return all
+	}
 	return Workload{
 		Name: "bank", Doc: "transfers between accounts, and reads of all balances", Requests: bankRequests,
 		Ops: func(p Params) gen.Generator {
@@ -51,7 +61,7 @@ func bank() Workload {
 			return gen.MixWeighted(gen.Weighted{Weight: 2, Generator: transfer}, gen.Weighted{Weight: 1, Generator: gen.Repeat(gen.Of(read(p)))})
 		},
 		Final:   func(p Params, _ string) []FinalOp { return []FinalOp{{Op: read(p)}} },
-		Checker: judge,
+		Checker: judge, LastWrites: lastWrites{objects: transfers, overwrites: true}.generator,
 	}.lagging(rereads{compares: true}, func(string) bool { return true }).contended()
 }
 

@@ -61,6 +61,8 @@ const (
 	// checker/all guesses the same margin for a file.
 	leaseMargin = 100 * time.Millisecond
 	holdTime    = 20 * time.Millisecond
+
+	held system.NoEffect = "held" // the answer to an acquire of a lock that has a holder
 )
 
 // leasedLocks returns the workload lock. A release names its hold by the token, so a client needs
@@ -83,7 +85,7 @@ func leasedLocks(serving int) Workload {
 		Requests: []system.Request{{
 			F: "acquire", Doc: "takes the lock without waiting, and returns a token greater than all earlier ones of this lock; " +
 				"the lock is not reentrant, and expires by itself, but not within lease seconds",
-			Key: key, Value: leaseValue, Results: examples(`7`), Validate: requireInteger, Refusals: []system.NoEffect{"held"},
+			Key: key, Value: leaseValue, Results: examples(`7`), Validate: requireInteger, Refusals: []system.NoEffect{held},
 		}, {
 			F: "release", Doc: "frees the lock if it is still held with the token in the value",
 			Key: key, Value: json.RawMessage(`7`), Refusals: []system.NoEffect{"not-holder"},
@@ -103,6 +105,13 @@ func leasedLocks(serving int) Workload {
 		CatchUp: func(p Params) gen.Generator {
 			return inRounds(nil, func(_ struct{}, past rounds.Past) gen.Generator {
 				return lastAcquires(p, p.oneClientPerNode(serving), leaseValue, past.Completions())
+			}).Generator()
+		},
+		// Each node is asked for locks that the last acquires still hold.
+		LastWrites: func(p Params) gen.Generator {
+			acquire := func(i, _ int) gen.Op { return gen.Op{F: "acquire", Key: p.nthKey(i), Value: leaseValue} }
+			return onlyTests(p, testSender{refusals: []system.NoEffect{held}}, func(nodes []string) []testRequest {
+				return atEachNode(nodes, testsPerNode, objects, acquire)
 			})
 		},
 	}.judged(func() checker.Checker { return lock.New(lock.Options{Fenced: true, LeaseTime: lease - leaseMargin}) })
@@ -145,6 +154,9 @@ func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) 
 // Each add increases one of five counters by 1 to 5.
 func counters() Workload {
 	key := json.RawMessage(`"k0"`)
+	lastAdd := func(key string, n int) gen.Op {
+		return gen.Op{F: "add", Key: json.RawMessage(key), Value: histories.Encode(1 + n%few)}
+	}
 	return Workload{
 		Name: "counter", Doc: "adds to a few counters, and reads them",
 		Requests: []system.Request{
@@ -167,13 +179,15 @@ func counters() Workload {
 			}
 			return gen.Mix(all...)
 		},
-		Final: func(p Params, _ string) []FinalOp { return p.readsOfKeys(objects) },
+		Final:      func(p Params, _ string) []FinalOp { return p.readsOfKeys(objects) },
+		LastWrites: lastWrites{objects: onFirstKeys(lastAdd), opaque: true}.generator,
 	}.judged(func() checker.Checker { return object.Counter(object.CounterOptions{Strict: true}) })
 }
 
-// uniqueIDs returns the workload unique-ids. The id that is drawn before the run is not recorded,
-// which does no harm.
+// uniqueIDs returns the workload unique-ids.
 func uniqueIDs() Workload {
+	// The ids that are drawn before the run are not recorded. A sequence that begins again must get beyond them.
+	const idsPerNode = 24
 	generate := func(p Params) gen.Op { return gen.Op{F: "generate", Key: p.nthKey(0)} }
 	return Workload{
 		Name: "unique-ids", Doc: "requests ids from one generator",
@@ -183,5 +197,10 @@ func uniqueIDs() Workload {
 		}},
 		Ops:   func(p Params) gen.Generator { return gen.Repeat(gen.Of(generate(p))) },
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: generate(p)}} },
+		LastWrites: func(p Params) gen.Generator {
+			return onlyTests(p, testSender{}, func(nodes []string) []testRequest {
+				return atEachNode(nodes, idsPerNode, 1, func(_, _ int) gen.Op { return generate(p) })
+			})
+		},
 	}.judged(classic.UniqueIDs)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
@@ -12,22 +13,28 @@ import (
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/rounds"
 	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/system"
 )
 
-// An audit is the state of the final operations of the workload idempotency. Its first rounds are the steps
-// below. The others read the accounts, until no effect and no delivery is missing.
+// An audit is the state of the final operations of the workload idempotency. It begins with the steps
+// below. The later rounds read the accounts, until no effect and no delivery is missing.
 type audit struct {
 	progress
 	books   books
+	step    int // the next one
+	sender  testSender
+	loaded  int  // the greatest number of a request of the load
 	trailed int  // the number of the first account with a trailer
 	overdue bool // the reads are overdue
 	polled  bool // a read has lacked something since the last time that all accounts were read
 }
 
-// The first rounds of an audit. A second effect of a repeat may lag like any other, but the audit cannot
-// expect one. So new requests, the trailers, follow the repeats. Their effects must arrive before the last reads.
+// The steps of an audit. Each node first gets new requests, which are then repeated like those of the load. A second
+// effect of a repeat may lag like any other, but the audit cannot expect one. So more new requests, the trailers,
+// follow the repeats. Their effects must arrive before the last reads.
 const (
-	sendRepeats = iota
+	sendNew = iota
+	sendRepeats
 	sendTrailers
 	readTrailers
 	readOthers
@@ -46,9 +53,6 @@ func auditOf(p Params) gen.Generator {
 		Next: func(a audit, past rounds.Past) (gen.Generator, audit) {
 			a = a.with(p, past.Latest)
 			round := a.next(p, past)
-			if round == nil && past.Rounds < readOthers { // a step without operations
-				round = gen.Sleep(0)
-			}
 			return round, a
 		},
 	}.Generator()
@@ -70,30 +74,48 @@ func (a audit) with(p Params, events []gen.Op) audit {
 }
 
 // next returns the next round, or nil in the end.
-func (a *audit) next(p Params, past rounds.Past) gen.Generator {
+func (a *audit) next(p Params, past rounds.Past) (round gen.Generator) {
 	if len(a.books.served) == 0 {
 		return nil
 	}
-	switch past.Rounds {
-	case sendRepeats:
-		return a.attempts(p, past, a.lastRepeats())
-	case sendTrailers:
-		const trailersMin = 3 // some may fail; with more nodes, each gets one
-		var trailers []int
-		for i := range max(trailersMin, len(a.books.served)) {
-			trailers = append(trailers, a.books.lastRequest+1+i)
+	for {
+		if round, a.sender = a.sender.next(p, past); round != nil {
+			return round
 		}
-		a.trailed = trailers[0] / requestsPerAccount
-		return a.attempts(p, past, trailers)
-	case readTrailers:
-		return p.spread(past, a.reads(p, a.trailed))
-	case readOthers:
-		if reads := a.reads(p, 0); reads != nil {
-			a.polled = a.reads(p, a.trailed) != nil
-			return p.spread(past, reads)
+		nodes := answeringNodes(p, past.Finals)
+		switch a.step++; a.step - 1 {
+		case sendNew:
+			a.loaded, a.sender.refusals = a.books.lastRequest, []system.NoEffect{idempotent.KeyInUse}
+			a.sender = a.sender.with(a.newRequests(p, nodes, max(objects, 2*len(nodes)))...)
+		case sendRepeats:
+			a.sender = a.sender.with(a.repeats(p, past, append(acknowledgedTests(past.Finals), a.lastRepeats()...))...)
+		case sendTrailers:
+			const trailers = 3
+			a.trailed = a.books.lastRequest/requestsPerAccount + 1
+			a.sender = a.sender.with(a.newRequests(p, nodes, trailers)...)
+		case readTrailers:
+			if reads := a.reads(p, a.trailed); reads != nil {
+				return p.spread(past, reads)
+			}
+		case readOthers:
+			if reads := a.reads(p, 0); reads != nil {
+				a.polled = a.reads(p, a.trailed) != nil
+				return p.spread(past, reads)
+			}
+		default:
+			return a.rereads(p, past)
 		}
 	}
-	return a.rereads(p, past)
+}
+
+// acknowledgedTests returns the numbers of the test requests that have succeeded.
+func acknowledgedTests(finals []gen.Op) (requests []int) {
+	for _, c := range testCalls(finals) {
+		if n, _ := requestNumber(idempotent.KeyOf(c.asked.Value)); c.done.Type == histories.OK {
+			requests = append(requests, n)
+		}
+	}
+	return requests
 }
 
 // lastRepeats returns the requests that the last faults have interrupted, the latest ones, and some from the
@@ -109,24 +131,38 @@ func (a *audit) lastRepeats() (requests []int) {
 		add(r.request)
 	}
 	for i := range latest {
-		add(max(0, a.books.lastRequest-i))
+		add(max(0, a.loaded-i))
 	}
 	for i := range samples {
-		add(a.books.lastRequest * i / samples)
+		add(a.loaded * i / samples)
 	}
 	return requests
 }
 
-// attempts returns a round with one attempt of each request, at the nodes in turn. They need not succeed.
-// The round ends after half of the recovery time.
-func (a *audit) attempts(p Params, past rounds.Past, requests []int) gen.Generator {
-	var ops []gen.Op
+// newRequests returns n test requests that use the nodes in turn. Each has a new account, so that they reach several shards.
+func (a *audit) newRequests(p Params, nodes []string, n int) []testRequest {
+	first := a.books.lastRequest/requestsPerAccount + 1
+	tests := atEachNode(nodes, 0, n, func(i, attempt int) gen.Op {
+		return p.attemptOf((first+i)*requestsPerAccount + attempt%requestsPerAccount)
+	})
+	for i := range tests {
+		tests[i].object = string(p.nthKey(first + i))
+	}
+	return tests
+}
+
+// repeats returns a test request for one more attempt of each request, at the nodes in turn. These are sent
+// for half of the recovery time, or for repeatingMin.
+func (a *audit) repeats(p Params, past rounds.Past, requests []int) (tests []testRequest) {
+	const repeatingMin = 2 * time.Second
 	for i, n := range requests {
 		op, nodes := p.attemptOf(n), a.books.nodes(p, n/requestsPerAccount)
-		op.Node, op.Ext = nodes[i%len(nodes)], map[string]json.RawMessage{idempotent.LastRepeat: json.RawMessage("true")}
-		ops = append(ops, op)
+		op.Ext = map[string]json.RawMessage{idempotent.LastRepeat: json.RawMessage("true")}
+		tests = append(tests, testRequest{
+			op: func(int) gen.Op { return op }, node: nodes[i%len(nodes)], object: string(op.Key), until: past.Now.Add(max(p.Recovery/2, repeatingMin)),
+		})
 	}
-	return gen.TimeLimit(p.Recovery/2, p.spread(past, ops))
+	return tests
 }
 
 // rereads returns the next round after all accounts were read once, or nil in the end.

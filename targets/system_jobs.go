@@ -26,6 +26,7 @@ var jobRequests = []system.Request{
 // backgroundJobs returns the workload jobs. Its reads during the load show when the workers made progress.
 func backgroundJobs() Workload {
 	const reads = 0.1
+	const jobsPerNode = 8 // so that each of several workers is likely to get one
 	return Workload{
 		Name: jobs.Name, Doc: "submits background jobs, and lists those that have finished",
 		Requests: jobRequests, Models: []string{atLeastOnce, exactlyOnce},
@@ -42,7 +43,8 @@ func backgroundJobs() Workload {
 			return []FinalOp{{Op: catchup.With(gen.Op{F: "read", Key: p.nthKey(0)}, catchup.Overdue, false)}}
 		},
 		CatchUp: awaitJobs, Grows: true,
-		Checker: jobsChecker, Clients: jobsChecker,
+		LastWrites: lastWrites{objects: onFirstKeys(storing(jobs.Submit)), perNode: jobsPerNode}.generator,
+		Checker:    jobsChecker, Clients: jobsChecker,
 	}
 }
 

@@ -53,15 +53,21 @@ func unlessArriving(c checker.Checker) checker.Checker {
 			last--
 		}
 		const why = "acknowledged writes were still arriving at the time limit of the final reads: raise --recovery or lower --rate"
-		switch {
-		case last < 0 || h.Ext(last, catchup.Arriving) == nil || r.Verdict == checker.Unknown:
-		case r.Verdict == checker.Invalid:
-			r.Stats = copyOf(r.Stats)
-			reason.Independent(r.Stats, why)
-		default:
-			*r = checker.Result{Checker: r.Checker, Stats: r.Stats, Unchecked: append(r.Unchecked, r.Checked...), Why: why}
+		if last >= 0 && h.Ext(last, catchup.Arriving) != nil && r.Verdict != checker.Unknown {
+			withhold(r, reason.Reason{Why: why})
 		}
 	})
+}
+
+// withhold makes r unknown for a reason. An invalid result stays invalid, and keeps the reason in its statistics.
+func withhold(r *checker.Result, why reason.Reason) {
+	if r.Verdict == checker.Invalid {
+		r.Stats = copyOf(r.Stats)
+		reason.Independent(r.Stats, why.Why)
+		return
+	}
+	*r = checker.Result{Checker: r.Checker, Stats: r.Stats, Unchecked: append(r.Unchecked, r.Checked...)}
+	r.Why, r.Reasons = reason.Fields(why)
 }
 
 // spread returns a generator in which a few clients of each node share its operations. Each client
@@ -95,7 +101,7 @@ func (w Workload) lagging(r rereads, mayLag func(model string) bool) Workload {
 		}
 		return r.catchUp(p)
 	}
-	w.Checker = func(p Params) checker.Checker { return unlessArriving(judge(p)) }
+	w.Checker = func(p Params) checker.Checker { return unlessArriving(unlessLacking(judge(p))) }
 	w.Clients = w.Checker
 	return w
 }

@@ -60,7 +60,13 @@ func logsOf(name, doc string, write system.Request) Workload {
 		},
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: pollOp(p.FirstKey, 0)}} },
 		CatchUp: func(p Params) gen.Generator {
-			return inRounds(logLoad.after, func(load logLoad, past rounds.Past) gen.Generator { return sweepRound(p, write.F, load, past) })
+			sends := func(load logLoad, nodes []string) []testRequest {
+				keys := slices.Sorted(maps.Keys(load.ends))
+				return atEachNode(nodes, testsPerNode, min(len(keys), objects), func(i, n int) gen.Op {
+					return gen.Op{F: write.F, Value: histories.Encode([][]any{{"send", keys[i], fmt.Sprint("test", n)}})}
+				})
+			}
+			return afterTests(p, sends, inRounds(logLoad.after, func(load logLoad, past rounds.Past) gen.Generator { return sweepRound(p, write.F, load, past) }))
 		},
 	}.judged(func() checker.Checker { return unlessArriving(kafka.New(kafka.Options{})) })
 }

@@ -20,15 +20,15 @@ func messageOffers() []offer {
 	}
 }
 
-// inRounds returns the generator of a plan that needs only the summary of the load and the past. Each round
+// inRounds returns a plan that needs only the summary of the load and the past. Each round
 // follows a short pause.
-func inRounds[S any](summarize func(S, []gen.Op) S, next func(S, rounds.Past) gen.Generator) gen.Generator {
+func inRounds[S any](summarize func(S, []gen.Op) S, next func(S, rounds.Past) gen.Generator) rounds.Plan[S] {
 	return rounds.Plan[S]{Summarize: summarize, Next: func(load S, past rounds.Past) (gen.Generator, S) {
 		if round := next(load, past); round != nil {
 			return gen.Seq(gen.Sleep(catchUpPause), round), load
 		}
 		return nil, load
-	}}.Generator()
+	}}
 }
 
 // stallLimit returns for how long rounds go on without progress at nodes that serve them.

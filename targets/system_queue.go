@@ -46,7 +46,10 @@ func queueWorkload() Workload {
 		Ops:   func(p Params) gen.Generator { return &queueOps{key: busyQueue(p)} },
 		Final: func(p Params, _ string) []FinalOp { return []FinalOp{{Op: gen.Op{F: "dequeue", Key: idleQueue(p)}}} },
 		CatchUp: func(p Params) gen.Generator {
-			return inRounds(queued.after, func(load queued, past rounds.Past) gen.Generator { return drainRound(p, load, past) })
+			enqueues := func(_ queued, nodes []string) []testRequest {
+				return atEachNode(nodes, testsPerNode, 1, func(_, n int) gen.Op { return gen.Op{F: "enqueue", Key: busyQueue(p), Value: testValue(n)} })
+			}
+			return afterTests(p, enqueues, inRounds(queued.after, func(load queued, past rounds.Past) gen.Generator { return drainRound(p, load, past) }))
 		},
 		Variants: map[string][]system.Request{variant.LargeValues: largeValues(queueRequests[0], largeValue)},
 		Checker:  queueChecker, Clients: queueChecker,

@@ -47,8 +47,9 @@ func transactionOffers() []offer {
 func listAppend() Workload {
 	return Workload{
 		Name: "list-append", Doc: "transactions that append to lists and read them, judged over all lists",
-		Requests: []system.Request{txnRequest},
-		Ops:      func(p Params) gen.Generator { return &revisiting{g: hotAppends(p), firstKey: p.FirstKey} },
+		Requests:   []system.Request{txnRequest},
+		Ops:        func(p Params) gen.Generator { return &revisiting{g: hotAppends(p), firstKey: p.FirstKey} },
+		LastWrites: lastAppends.generator,
 	}.isolated(txn.ListAppend, "strict-serializable", rereads{})
 }
 
@@ -57,10 +58,14 @@ func hotAppends(p Params) gen.Generator {
 }
 
 func rwRegister() Workload {
+	replace := func(key string, n int) gen.Op {
+		return gen.Op{F: "txn", Value: encodeSteps([]step{{f: "r", key: numberOf(key)}, {"w", numberOf(key), firstTestValue + n}})}
+	}
 	return Workload{
 		Name: "rw-register", Doc: "transactions that write and read registers; each value is written once",
-		Requests: []system.Request{registerTxnRequest},
-		Ops:      func(p Params) gen.Generator { return gen.Map(onRegisters, hotAppends(p)) },
+		Requests:   []system.Request{registerTxnRequest},
+		Ops:        func(p Params) gen.Generator { return gen.Map(onRegisters, hotAppends(p)) },
+		LastWrites: lastWrites{objects: onFirstKeys(replace), overwrites: true}.generator,
 	}.isolated(txn.RWRegister, "strict-serializable", rereads{})
 }
 
@@ -97,10 +102,14 @@ func longFork() Workload {
 		}
 		return op
 	}
+	create := func(key, n int) gen.Op {
+		return gen.Op{F: "txn", Value: encodeSteps([]step{{"w", key, firstTestValue + n}})}
+	}
 	return Workload{
 		Name: "long-fork", Doc: "transactions that write one new register, or read the latest ones",
-		Requests: []system.Request{registerTxnRequest},
-		Ops:      func(Params) gen.Generator { return gen.Map(nth, gen.Count("txn", 0)) },
+		Requests:   []system.Request{registerTxnRequest},
+		Ops:        func(Params) gen.Generator { return gen.Map(nth, gen.Count("txn", 0)) },
+		LastWrites: lastWrites{objects: onNewKeys(create)}.generator,
 	}.isolated(txn.RWRegister, "prefix", rereads{compares: true}) // a record of each write would grow with the run
 }
 

@@ -60,7 +60,10 @@ func watches(serving int) Workload {
 		Final: func(p Params, _ string) []FinalOp { return p.readsOfKeys(watchedKeys) },
 		CatchUp: func(p Params) gen.Generator {
 			// The reads come first, since the watches of a lost write last until the time limit.
-			return rounds.After(rereads{converges: true, revisions: true}.catchUp(p), &watchCatchUp{start(p)})
+			return rounds.After(rereads{converges: true, revisions: true}.catchUp(p), &watchCatchUp{start(p), true})
+		},
+		LastWrites: func(p Params) gen.Generator {
+			return rounds.After(lastRegisterWrites.generator(p), &watchCatchUp{start(p), false})
 		},
 	}.judged(object.Watch)
 }
@@ -267,17 +270,21 @@ func (w *watchLoad) Update(_ gen.Context, ev gen.Op) gen.Generator {
 }
 
 // watchCatchUp generates the final watches. Each watcher follows its stream of each key up to the
-// last acknowledged write, which a stream that hangs never reaches. It then watches the key again
-// from the start, which shows changes that its node has lost meanwhile.
-type watchCatchUp struct{ watchState }
+// last acknowledged write, which a stream that hangs never reaches.
+type watchCatchUp struct {
+	watchState
+	rewinds bool // each watcher then watches the key again from the start, which shows changes that its node has lost meanwhile
+}
 
 func (w *watchCatchUp) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	var watchers []gen.Share
 	for _, cursors := range w.cursors {
 		var streams []gen.Generator
 		for k, key := range w.keys[:w.streams()] {
-			if key.writes > 0 {
+			if key.writes > 0 && w.rewinds {
 				streams = append(streams, w.follow(k, cursors[k], 0), w.follow(k, w.earliest(key.first), 0))
+			} else if key.writes > 0 && cursors[k] < key.greatest {
+				streams = append(streams, w.follow(k, cursors[k], 0))
 			}
 		}
 		watchers = append(watchers, gen.Share{Threads: 1, Generator: gen.Seq(streams...)})
@@ -286,7 +293,7 @@ func (w *watchCatchUp) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Ti
 }
 
 func (w *watchCatchUp) Update(_ gen.Context, ev gen.Op) gen.Generator {
-	return &watchCatchUp{w.after(ev)}
+	return &watchCatchUp{w.after(ev), w.rewinds}
 }
 
 // follow returns watches of the key k from a revision on. They end at the last acknowledged write,

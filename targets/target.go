@@ -157,8 +157,8 @@ type Params struct {
 	Model string
 	// Variants are those of Workload.Variants that are in effect.
 	Variants []string
-	// CatchUpLimit is the time for which the generator of Workload.CatchUp is asked for operations. It
-	// is 0 for all other functions.
+	// CatchUpLimit is the time for which the generator of Workload.CatchUp is asked for operations.
+	// Workload.LastWrites gets the same time, or 0 if the run's guarantee allows no lag. It is 0 for all other functions.
 	CatchUpLimit time.Duration
 }
 
@@ -206,6 +206,10 @@ type Workload struct {
 	// the last write. Its generator learns of all events of clients from the start. It is asked for
 	// operations only after those of Final, and for a limited time. nil, or a nil result: there are none.
 	CatchUp func(Params) gen.Generator
+	// LastWrites returns further final operations for a real system: writes at each node, and the reads that verify
+	// them. They follow those of CatchUp, so they overwrite no evidence. Its generator learns of all events of clients
+	// from the start, and has a time limit of its own. nil: there are none.
+	LastWrites func(Params) gen.Generator
 	// Canaries returns the requests that test whether a real system serves again after the final
 	// operations. nil: the generator of Ops goes on.
 	Canaries func(Params) gen.Generator

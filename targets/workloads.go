@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 
 	"github.com/torture-harness/torture/checker"
@@ -36,7 +37,14 @@ func Registers(perKey int) Workload {
 	w := linearizableRegisters("register", "reads and writes a few registers; each value is written once", registerMenu, func(p Params) gen.Generator { return registerOps(p, gen.Register, perKey) })
 	w.Variants[variant.WriteOnce] = []system.Request{createRegisterRequest}
 	w.Variants[variant.ManyKeys] = []system.Request{createRegisterRequest}
-	ops, linearizable := w.Ops, w.Checker
+	ops, linearizable, overwrite := w.Ops, w.Checker, w.LastWrites
+	w.LastWrites = func(p Params) gen.Generator {
+		if !p.has(variant.WriteOnce) {
+			return overwrite(p)
+		}
+		create := func(key, n int) gen.Op { return gen.Op{F: "write", Key: keyFromZero(key), Value: testValue(n)} }
+		return lastWrites{objects: onNewKeys(create)}.generator(p)
+	}
 	w.Model, w.Models = func(Params) string { return "" }, registers.Models()
 	w.Ops = func(p Params) gen.Generator {
 		if registers.OfSessions(p.Model) {
@@ -69,14 +77,28 @@ func linearizableRegisters(name, doc string, menu Menu, ops func(Params) gen.Gen
 	}
 	return Workload{
 		Name: name, Doc: doc, Requests: append([]system.Request{readRequest, writeRequest}, more...),
-		Variants: map[string][]system.Request{variant.ManyKeys: nil, variant.Deletes: {deleteRegisterRequest}, variant.LargeValues: largeValues(writeRequest, largeValue)},
-		Ops:      ops,
-		Menu:     menu,
-		Final:    Asked(reads...),
+		Variants:   map[string][]system.Request{variant.ManyKeys: nil, variant.Deletes: {deleteRegisterRequest}, variant.LargeValues: largeValues(writeRequest, largeValue)},
+		Ops:        ops,
+		Menu:       menu,
+		Final:      Asked(reads...),
+		LastWrites: lastRegisterWrites.generator,
 	}.judged(func() checker.Checker {
 		return linear.Linearizable(linear.Register(linear.RegisterOptions{Mismatch: "mismatch"}), linear.Options{})
 	})
 }
+
+var (
+	lastRegisterWrites = lastWrites{objects: onFirstKeys(storing("write")), overwrites: true}
+	// lastAppends continues the first lists and the latest ones. If a list has lost its end, it then has two versions.
+	lastAppends = lastWrites{objects: func(p Params, reads []gen.Op) []func(int) gen.Op {
+		appends := onFirstKeys(func(key string, n int) gen.Op {
+			return gen.Op{F: "txn", Value: encodeSteps([]step{{"append", numberOf(key), firstTestValue + n}})}
+		})
+		latestFirst := slices.Clone(reads)
+		slices.Reverse(latestFirst)
+		return append(appends(p, reads), appends(p, latestFirst)...)
+	}}
+)
 
 // Set returns the workload set: numbers are added to one set. reads is the share of reads, from 0
 // to 1.
@@ -86,7 +108,7 @@ func Set(reads float64) Workload {
 		Ops:   func(Params) gen.Generator { return gen.Sets(reads) },
 		Menu:  WriteOrRead("add"),
 		Final: Asked(gen.Op{F: "read"}),
-		Grows: true,
+		Grows: true, LastWrites: lastWrites{objects: onFirstKeys(storing("add"))}.generator,
 	}.withSeveralSets().judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Linearizable: true}) })
 }
 
@@ -96,9 +118,10 @@ func Set(reads float64) Workload {
 func Appends(own gen.KeyDist, perKey int) Workload {
 	return Workload{
 		Name: "append", Doc: "transactions that append to lists and read them", Requests: []system.Request{txnRequest},
-		Ops:   func(p Params) gen.Generator { return gen.Appends(p.KeyDist(own), perKey) },
-		Menu:  appendMenu,
-		Final: Asked(gen.Op{F: "txn", Value: json.RawMessage(`[["r",0,null],["r",1,null],["r",2,null],["r",3,null],["r",4,null]]`)}),
+		Ops:        func(p Params) gen.Generator { return gen.Appends(p.KeyDist(own), perKey) },
+		Menu:       appendMenu,
+		Final:      Asked(gen.Op{F: "txn", Value: json.RawMessage(`[["r",0,null],["r",1,null],["r",2,null],["r",3,null],["r",4,null]]`)}),
+		LastWrites: lastAppends.generator,
 	}.judged(func() checker.Checker { return txn.Appends(txn.AppendsOptions{EachList: true}) })
 }
 

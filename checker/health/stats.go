@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/kinds"
@@ -123,7 +124,7 @@ func (s *stats) read(h histories.History) {
 			took = time.Duration(h.Time(c.End) - h.Time(c.Begin))
 		}
 		s.byF.Of(h.F(c.Begin)).Add(c.Outcome, took)
-		if h.Final(c.Begin) && !idempotent.IsLastRepeat(h, c.Begin) {
+		if h.Final(c.Begin) && !catchup.IsTest(h, c.Begin) && !idempotent.IsLastRepeat(h, c.Begin) {
 			s.final.Of(h.F(c.Begin)).Add(c.Outcome, took)
 		}
 	}

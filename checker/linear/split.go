@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -83,7 +84,9 @@ func (m Model[S, C]) split(h histories.History) (keys []string, parts [][]span[C
 	byName := map[string]int32{}
 	nodes := map[string]uint16{}
 	decode := m.decoder(h)
+	tested := false // a test request has begun; the replicas have had no time to catch up with it
 	for at := range h.Spans() {
+		tested = tested || h.Final(at.Begin) && catchup.IsTest(h, at.Begin)
 		if slices.Contains(checker.OwnOperations, h.F(at.Begin)) || at.Outcome == histories.Fail && (m.Observes == nil || !m.Observes(callAt(h, at))) {
 			continue
 		}
@@ -98,7 +101,7 @@ func (m Model[S, C]) split(h histories.History) (keys []string, parts [][]span[C
 			if s.open() {
 				continue
 			}
-			s.stale = at.Outcome == histories.OK && !h.Final(at.Begin)
+			s.stale = at.Outcome == histories.OK && (!h.Final(at.Begin) || tested && catchup.Provisional(h, at.Begin))
 		}
 		if name := h.Node(at.Begin); name != "" && m.repeats != nil {
 			if s.node = nodes[name]; s.node == 0 && len(nodes) < math.MaxUint16 {

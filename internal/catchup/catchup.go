@@ -1,6 +1,6 @@
-// Package catchup has the fields with which a run marks its final reads while the system may lag. They are in the
-// history, so that a file of it gets the verdict of the run. A final read without them has the meaning that its
-// checker gives to any final read.
+// Package catchup has the fields with which a run marks its test requests, and its final reads while the system may
+// lag. They are in the history, so that a file of it gets the verdict of the run. A final read without them has the
+// meaning that its checker gives to any final read.
 package catchup
 
 import (
@@ -17,6 +17,9 @@ const (
 	Overdue = "overdue"
 	// Arriving is the field of a provisional read near the time limit.
 	Arriving = "arriving"
+	// Test is the field of a test request: a final operation that changes something, and need not succeed. Its value
+	// numbers the attempts.
+	Test = "test-request"
 )
 
 // Advice returns the end of the reason of the verdict Unknown if the last read that lacks something is provisional.
@@ -28,12 +31,34 @@ func Advice(flag string) string {
 
 // With returns op with a value for the field Overdue or Arriving.
 func With(op histories.Op, field string, value bool) histories.Op {
+	return with(op, field, strconv.AppendBool(nil, value))
+}
+
+// AsTest returns op as the attempt of a test request with the number n.
+func AsTest(op histories.Op, n int) histories.Op { return with(op, Test, histories.Encode(n)) }
+
+// TestNumber returns the number that AsTest has given to an invocation. ok is false for any other invocation.
+func TestNumber(op histories.Op) (n int, ok bool) {
+	if op.Ext[Test] == nil {
+		return 0, false
+	}
+	n, err := strconv.Atoi(string(op.Ext[Test]))
+	return n, err == nil
+}
+
+// IsTest reports whether op i of h invokes a test request.
+func IsTest(h histories.History, i int) bool { return h.Ext(i, Test) != nil }
+
+func with(op histories.Op, field string, value json.RawMessage) histories.Op {
 	ext := map[string]json.RawMessage{}
 	maps.Copy(ext, op.Ext)
-	ext[field] = strconv.AppendBool(nil, value)
+	ext[field] = value
 	op.Ext = ext
 	return op
 }
+
+// Late reports whether op is a read that is overdue, or that began near the time limit.
+func Late(op histories.Op) bool { return string(op.Ext[Overdue]) == "true" || op.Ext[Arriving] != nil }
 
 // Marked reports whether op i of h invokes a read that is provisional or overdue.
 func Marked(h histories.History, i int) bool { return Provisional(h, i) || IsOverdue(h, i) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 // A class is a kind of request. Transactions that only read are apart from those that write.
@@ -50,6 +51,7 @@ type call struct {
 	faults       int  // number of injections before it began
 	calm         bool // no fault was in force when it began
 	final        bool
+	test         bool // it is a test request, and so need not succeed
 }
 
 // cell returns the scope of the requests of c's class at c's node.
@@ -89,6 +91,7 @@ type Account struct {
 	served    map[class]bool
 
 	finals       []*finalOp
+	tests        []call
 	finalsByKey  map[scope]*finalOp
 	finalsServed histories.Time // time of the latest successful final operation, or else of the first attempt
 	finalsTried  histories.Time // time of the latest attempt
@@ -105,7 +108,8 @@ func NewAccount(o Options) *Account {
 func (a *Account) Add(op histories.Op) {
 	switch injects := op.F == histories.Inject && op.Process.Nemesis(); {
 	case op.Process.Client() && op.Type == histories.Invoke:
-		a.open[op.Process] = call{scope: scope{class{op.F, a.ReadOnly(op)}, op.Node, string(op.Key)}, began: op.Time, faults: a.faults, calm: a.active == 0, final: op.Final}
+		_, test := catchup.TestNumber(op)
+		a.open[op.Process] = call{scope: scope{class{op.F, a.ReadOnly(op)}, op.Node, string(op.Key)}, began: op.Time, faults: a.faults, calm: a.active == 0, final: op.Final, test: test}
 	case op.Process.Client():
 		c := a.open[op.Process]
 		delete(a.open, op.Process)
@@ -153,6 +157,13 @@ func (a *Account) addMain(c call) {
 }
 
 func (a *Account) addFinal(c call) {
+	if a.finalsServed == 0 || c.outcome == histories.OK {
+		a.finalsServed = c.ended
+	}
+	if a.finalsTried = c.ended; c.test {
+		a.tests = append(a.tests, c)
+		return
+	}
 	id := scope{class: class{f: c.f}, key: c.key}
 	f := a.finalsByKey[id]
 	if f == nil {
@@ -160,10 +171,6 @@ func (a *Account) addFinal(c call) {
 		a.finalsByKey[id], a.finals = f, append(a.finals, f)
 	}
 	f.last, f.attempts, f.succeeded = c, f.attempts+1, f.succeeded || c.outcome == histories.OK
-	if a.finalsServed == 0 || c.outcome == histories.OK {
-		a.finalsServed = c.ended
-	}
-	a.finalsTried = c.ended
 }
 
 func (a *Account) addCanary(op histories.Op) {
@@ -172,7 +179,7 @@ func (a *Account) addCanary(op histories.Op) {
 		return // the record of another tool
 	}
 	if a.Canaries == nil {
-		a.Canaries = a.newProbe(max(r.Began, a.recoveryEnd), a.Patience)
+		a.Canaries = a.newProbe(max(r.Began.Add(-a.testsFailedFor()), a.recoveryEnd), a.Patience)
 	}
 	c := call{scope: scope{class{r.F, r.ReadOnly}, op.Node, string(op.Key)}, began: r.Began, ended: op.Time, index: op.Index, outcome: histories.Info, err: op.Error}
 	switch r.Outcome {

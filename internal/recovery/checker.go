@@ -78,6 +78,7 @@ func (j judge) judgeService() {
 	for _, op := range j.h.All() {
 		a.Add(op)
 	}
+	j.noteTests(a)
 	leaderless := slices.IndexFunc(a.finals, func(f *finalOp) bool { return f.last.redirected() && a.unserved(f) })
 	switch {
 	case a.Faulty():

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/idempotent"
 	"github.com/torture-harness/torture/internal/nodename"
@@ -43,7 +44,7 @@ func (j judge) judgeNodes() {
 	for c := range j.h.Spans() {
 		i, done := c.Begin, c.End
 		q := question{j.h.Node(i), j.h.F(i), string(j.h.Key(i))}
-		if !j.h.Final(i) || q.node == "" || idempotent.IsLastRepeat(j.h, i) {
+		if !j.h.Final(i) || q.node == "" || catchup.IsTest(j.h, i) || idempotent.IsLastRepeat(j.h, i) {
 			continue
 		}
 		a := asked[q]

@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -57,8 +58,20 @@ func lockWorkload() targets.Workload {
 			return gen.EachThread(gen.Cycle(gen.Seq(sections...)))
 		},
 		Final:   targets.Asked(gen.Op{F: "read", Key: key}),
-		Checker: check, Clients: check,
+		Checker: check, Clients: check, LastWrites: lastSections,
 	}
+}
+
+// lastSections returns a critical section at each node, whose operations are test requests.
+func lastSections(p targets.Params) gen.Generator {
+	var sections []gen.Generator
+	for i, node := range p.Nodes {
+		sections = append(sections, gen.Map(func(op gen.Op) gen.Op {
+			op.Node = node
+			return catchup.AsTest(op, i)
+		}, section(keyName(1+i%(locks-1)), 0)))
+	}
+	return gen.Reserve(nil, gen.Share{Threads: 1, Generator: gen.Seq(sections...)})
 }
 
 // section returns one attempt at a critical section: two writes, with a pause between them.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/real/clients"
 	"github.com/torture-harness/torture/internal/real/realsystem"
@@ -121,10 +122,11 @@ func (w *world) awaitFirst(ctx context.Context, p histories.Process, node string
 func (w *world) perform(ctx context.Context, op histories.Op) (histories.Op, error) {
 	done := w.clients.Invoke(ctx, op)
 	word, _, _ := strings.Cut(done.Error, ":")
+	_, mayFail := catchup.TestNumber(op)
 	if op.Final && (w.answers(done) || word == string(system.Gone)) {
 		w.silentSince.Delete(op.Node)
 		w.answered.Store(op.Node, true)
-	} else if op.Final {
+	} else if op.Final && !mayFail {
 		since, _ := w.silentSince.LoadOrStore(op.Node, time.Now())
 		if time.Since(since.(time.Time)) > max(patience, w.tr.Manifest.Recovery) {
 			w.fail(w.silent(ctx, done, "torture cannot see why: read the node's log"))

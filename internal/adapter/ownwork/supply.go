@@ -85,6 +85,7 @@ func (s *supply) workload(w targets.Workload, first histories.Op) targets.Worklo
 		return []targets.FinalOp{refusable(first)}
 	}
 	w.CatchUp = func(p targets.Params) gen.Generator { return &finals{supply: s, params: p} }
+	w.LastWrites = nil
 	return w
 }
 

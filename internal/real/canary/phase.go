@@ -117,11 +117,13 @@ func (p *Phase) Healed(ctx gen.Context) bool {
 	return !p.account.Faulty() && !slices.ContainsFunc(ctx.Roles(), impaired)
 }
 
+// Serves reports whether the system has healed, and no final operation was refused for the whole time.
+func (p *Phase) Serves(ctx gen.Context) bool { return p.Healed(ctx) && !p.account.FinalUnserved() }
+
 // Begin returns the generator of the canaries. It returns nil if they have been sent already, or if
-// they could prove nothing: a fault has not ended, a node has failed or has damaged data, or a final
-// operation was refused for the whole time.
+// they could prove nothing, since Serves is false.
 func (p *Phase) Begin(ctx gen.Context) gen.Generator {
-	if p.begun || p.work == nil || !p.Healed(ctx) || p.account.FinalUnserved() {
+	if p.begun || p.work == nil || !p.Serves(ctx) {
 		return nil
 	}
 	p.begun = true

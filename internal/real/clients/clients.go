@@ -16,6 +16,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/outage"
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/real/padding"
@@ -190,7 +191,9 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	idle.keep(op.Process, c)
 	// After an unknown outcome, the process has no further operations at any node. After a failed
 	// final operation, a client that never reconnects must not make the node look unrecovered.
-	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final
+	// A standby refuses many test requests, and the start of a client for each would take too long.
+	_, test := catchup.TestNumber(op)
+	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final && !(test && done.Error == string(system.NotLeader))
 	if spent && !shared {
 		if quick := took < g.cfg.Timeout/2; quick && !op.Final { // after a timeout, a start hardly lowers the load further
 			g.replenish(op.Node, waited > 0)

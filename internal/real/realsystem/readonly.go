@@ -54,15 +54,17 @@ func sparingReadOnly(w targets.Workload, s system.System) targets.Workload {
 		}
 		return kept
 	}
-	if catchUp := w.CatchUp; catchUp != nil {
-		writable := slices.DeleteFunc(slices.Clone(s.Serving()), func(node string) bool { return slices.Contains(nodes, node) })
-		redirect := func(op gen.Op) gen.Op {
-			if !gen.ReadOnly(op) && slices.Contains(nodes, op.Node) {
-				op.Node = writable[int(op.Process)%len(writable)]
-			}
-			return op
+	writable := slices.DeleteFunc(slices.Clone(s.Serving()), func(node string) bool { return slices.Contains(nodes, node) })
+	redirect := func(op gen.Op) gen.Op {
+		if !gen.ReadOnly(op) && slices.Contains(nodes, op.Node) {
+			op.Node = writable[int(op.Process)%len(writable)]
 		}
-		w.CatchUp = func(p targets.Params) gen.Generator { return gen.Map(redirect, catchUp(p)) }
+		return op
+	}
+	for _, phase := range []*func(targets.Params) gen.Generator{&w.CatchUp, &w.LastWrites} {
+		if plain := *phase; plain != nil {
+			*phase = func(p targets.Params) gen.Generator { return gen.Map(redirect, plain(p)) }
+		}
 	}
 	return w
 }

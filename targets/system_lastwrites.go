@@ -1,0 +1,189 @@
+package targets
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/rounds"
+)
+
+// lastWrites describes the Workload.LastWrites of a workload whose writes can be read back. The writes are test
+// requests, which go out in batches. All nodes read a batch before the next one may overwrite it.
+type lastWrites struct {
+	// objects returns a function for each object that gets writes. It returns the write of the attempt with the number n.
+	// reads are the distinct reads of the final phase. They show which keys the client serves.
+	objects    func(p Params, reads []gen.Op) []func(n int) gen.Op
+	perNode    int  // the least number of writes for each node; 0 means testsPerNode
+	overwrites bool // a write hides the one before, so a batch has at most one for each object
+	opaque     bool // a read does not show whether it includes a certain write, so it is never repeated
+}
+
+// writeTest is the progress of lastWrites.
+type writeTest struct {
+	acknowledged []string // the names of the operations that have succeeded in the load
+	later        []testRequest
+	batchSize    int
+	sender       testSender
+	writing      bool
+	written      histories.Time // when the writes of the latest batch ended
+	overdue      bool           // the latest reads were overdue
+}
+
+// generator is the Workload.LastWrites of l.
+func (l lastWrites) generator(p Params) gen.Generator {
+	if l.opaque {
+		p.CatchUpLimit = 0
+	}
+	return rounds.Plan[writeTest]{
+		Summarize: func(t writeTest, events []gen.Op) writeTest {
+			for _, ev := range events {
+				if ev.Type == histories.OK && !slices.Contains(t.acknowledged, ev.F) {
+					t.acknowledged = append(slices.Clip(t.acknowledged), ev.F)
+				}
+			}
+			return t
+		},
+		Next: func(t writeTest, past rounds.Past) (gen.Generator, writeTest) {
+			if past.Rounds == 0 {
+				t.later, t.batchSize = l.requests(p, t.acknowledged, past.Finals)
+			}
+			return t.next(p, past), t
+		},
+	}.Generator()
+}
+
+// requests returns all writes, and the size of a batch. There are none if no such write has succeeded in the load.
+func (l lastWrites) requests(p Params, acknowledged []string, finals []gen.Op) (requests []testRequest, batchSize int) {
+	var reads []gen.Op
+	for _, read := range finalReadsIn(finals) {
+		if read.succeeded {
+			reads = append(reads, read.asked)
+		}
+	}
+	if reads == nil {
+		return nil, 0
+	}
+	objects, perNode := l.objects(p, reads), l.perNode
+	if len(objects) == 0 || !slices.Contains(acknowledged, objects[0](0).F) {
+		return nil, 0
+	}
+	if perNode == 0 {
+		perNode = testsPerNode
+	}
+	requests = atEachNode(answeringNodes(p, finals), perNode, len(objects), func(i, n int) gen.Op { return objects[i](n) })
+	if l.overwrites {
+		return requests, len(objects)
+	}
+	return requests, len(requests)
+}
+
+// next returns the next round of writes or of reads, or nil in the end. The rounds end after overdue reads.
+func (t *writeTest) next(p Params, past rounds.Past) (round gen.Generator) {
+	if t.writing {
+		if round, t.sender = t.sender.next(p, past); round != nil {
+			return round
+		}
+		t.writing, t.written = false, past.Now
+	}
+	if past.Rounds > 0 {
+		reads, repeats := lastBatch(past.Finals).dueReads(p)
+		unanswered := slices.ContainsFunc(past.Latest, func(ev gen.Op) bool { return ev.Type == histories.Fail || ev.Type == histories.Info })
+		switch {
+		case reads == nil:
+		case t.overdue && !unanswered:
+			return nil
+		default:
+			return t.read(p, past, reads, repeats)
+		}
+	}
+	if len(t.later) == 0 || t.overdue || past.Rounds > 0 && t.sender.last == "" {
+		return nil
+	}
+	n := min(t.batchSize, len(t.later))
+	t.sender, t.later, t.writing = t.sender.with(t.later[:n]...), t.later[n:], true
+	round, t.sender = t.sender.next(p, past)
+	return round
+}
+
+// read returns a round with the reads. If they repeat earlier ones, it begins with a pause.
+func (t *writeTest) read(p Params, past rounds.Past, reads []gen.Op, repeats bool) gen.Generator {
+	round, pause := p.spread(past, reads), time.Duration(0)
+	if repeats {
+		pause = max(catchUpPause, min(p.pause(past), (past.Now-t.written).Duration()/4))
+	}
+	if p.CatchUpLimit > 0 {
+		t.overdue = p.overdue(past, t.written)
+		round = p.marked(past, t.overdue, round)
+	}
+	return gen.Seq(gen.Sleep(pause), round)
+}
+
+// keysIn returns the distinct keys of reads, or of their steps, as JSON. A read without a key has the key "".
+func keysIn(reads []gen.Op) (keys []string) {
+	known := map[string]bool{}
+	add := func(key string) {
+		if !known[key] {
+			keys, known[key] = append(keys, key), true
+		}
+	}
+	for _, read := range reads {
+		switch read.F {
+		case "read":
+			add(string(read.Key))
+		case "txn":
+			for _, s := range stepsOf(read) {
+				add(strconv.Itoa(s.key))
+			}
+		}
+	}
+	return keys
+}
+
+// numberOf returns the number in a key such as 7 or "k7".
+func numberOf(key string) int {
+	n, _ := strconv.Atoi(strings.Trim(key, `"k`))
+	return n
+}
+
+// unusedKey returns a number above those of all keys. The final reads have covered each written key.
+func unusedKey(reads []gen.Op) (number int) {
+	for _, key := range keysIn(reads) {
+		number = max(number, numberOf(key)+1)
+	}
+	return number
+}
+
+// onFirstKeys returns a function for lastWrites.objects that writes to the first few keys of the final reads.
+func onFirstKeys(write func(key string, n int) gen.Op) func(Params, []gen.Op) []func(int) gen.Op {
+	return func(_ Params, reads []gen.Op) (all []func(int) gen.Op) {
+		keys := keysIn(reads)
+		for _, key := range keys[:min(len(keys), objects)] {
+			all = append(all, func(n int) gen.Op { return write(key, n) })
+		}
+		return all
+	}
+}
+
+// onNewKeys returns a function for lastWrites.objects with which each attempt writes to a new key.
+func onNewKeys(write func(key, n int) gen.Op) func(Params, []gen.Op) []func(int) gen.Op {
+	return func(_ Params, reads []gen.Op) []func(int) gen.Op {
+		first := unusedKey(reads)
+		return slices.Repeat([]func(int) gen.Op{func(n int) gen.Op { return write(first+n, n) }}, objects)
+	}
+}
+
+// storing returns a function for onFirstKeys whose operations have the name f and a new value.
+func storing(f string) func(key string, n int) gen.Op {
+	return func(key string, n int) gen.Op {
+		op := gen.Op{F: f, Value: testValue(n)}
+		if key != "" {
+			op.Key = json.RawMessage(key)
+		}
+		return op
+	}
+}

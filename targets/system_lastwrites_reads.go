@@ -1,0 +1,213 @@
+package targets
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/jobs"
+	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reason"
+)
+
+// This file decides which reads the last writes need, and whether these reads show them.
+
+// A batch has the acknowledged writes of consecutive test requests, and the final operations around them.
+type batch struct {
+	writes        []testCall
+	before, after []gen.Op // events of other final operations
+}
+
+// lastBatch returns the last batch among the events of final operations. No other operation overlaps a batch.
+func lastBatch(finals []gen.Op) (b batch) {
+	isTest := func(ev gen.Op) bool {
+		_, marked := catchup.TestNumber(ev)
+		return marked && ev.Type == histories.Invoke
+	}
+	isOther := func(ev gen.Op) bool { return ev.Type == histories.Invoke && !isTest(ev) }
+	end := len(finals)
+	for end > 0 && !isTest(finals[end-1]) {
+		end--
+	}
+	begin := end
+	for begin > 0 && !isOther(finals[begin-1]) {
+		begin--
+	}
+	for begin < end && !isTest(finals[begin]) {
+		begin++
+	}
+	b.writes = slices.DeleteFunc(testCalls(finals[begin:]), func(c testCall) bool { return c.done.Type != histories.OK })
+	_, b.before = splitTests(finals[:begin])
+	_, b.after = splitTests(finals[begin:])
+	return b
+}
+
+// dueReads returns the reads that the batch still needs, and reports whether they include a repeated one.
+//
+// Each node reads each write, unless it leaves the key to another node. If the guarantee allows lag, it does so until
+// the write has arrived. A node that keeps failing is left to the recovery probe, unless its last result lacks something.
+func (b batch) dueReads(p Params) (reads []gen.Op, repeats bool) {
+	const attemptsMax = 8
+	lacking := map[requestAt]bool{}
+	if p.CatchUpLimit > 0 {
+		for _, m := range b.misses() {
+			lacking[requestOf(b.readOf(m.write.asked), m.read.Node)] = true
+		}
+	}
+	attempts, served, refuses := map[requestAt]int{}, map[requestAt]bool{}, map[requestAt]bool{}
+	asked := map[histories.Process]gen.Op{}
+	for i, ev := range slices.Concat(b.before, b.after) {
+		if ev.Type == histories.Invoke {
+			asked[ev.Process] = ev
+			continue
+		}
+		refuses[requestAt{key: string(ev.Key), node: ev.Node}] = refused(ev)
+		if at := requestOf(asked[ev.Process], ev.Node); i >= len(b.before) {
+			attempts[at], served[at] = attempts[at]+1, served[at] || ev.Type == histories.OK
+		}
+	}
+	nodes, planned := answeringNodes(p, b.before), map[requestAt]bool{}
+	for _, write := range b.writes {
+		read := b.readOf(write.asked)
+		declines := func(node string) bool { return refuses[requestAt{key: string(read.Key), node: node}] }
+		// If all nodes refuse the key, an election is under way.
+		hasReader := slices.ContainsFunc(nodes, func(node string) bool {
+			at := requestOf(read, node)
+			return !declines(node) || served[at] && !lacking[at]
+		})
+		for _, node := range nodes {
+			at := requestOf(read, node)
+			if due := lacking[at] || !served[at] && attempts[at] < attemptsMax; due && !planned[at] && !(declines(node) && hasReader) {
+				read.Node, planned[at] = node, true
+				reads, repeats = append(reads, read), repeats || attempts[at] > 0
+			}
+		}
+	}
+	return reads, repeats
+}
+
+// A requestAt identifies the attempts of a read at a node.
+type requestAt struct{ f, key, value, node string }
+
+func requestOf(read gen.Op, node string) requestAt {
+	return requestAt{read.F, string(read.Key), string(read.Value), node}
+}
+
+// readOf returns the read that shows a write of the batch.
+func (b batch) readOf(write gen.Op) gen.Op {
+	switch write.F {
+	case "txn":
+		return gen.Op{F: "txn", Value: readsOf(stepsOf(write)[0].key, 1)}
+	case "transfer": // every final read names all accounts
+		return gen.Op{F: "read", Value: b.before[0].Value}
+	}
+	return gen.Op{F: "read", Key: write.Key}
+}
+
+// A miss is a node's last successful read of an object, if it lacks a write.
+type miss struct {
+	write testCall
+	read  gen.Op // the completion
+}
+
+// misses returns the misses of the batch's writes.
+//
+// A register or a balance lacks a write if it still has a value that a read returned before the batch. It need not have the
+// write's own value, since an earlier write of unknown outcome may take effect later. A collection lacks a write without
+// its element. A set also lacks it without all elements of the earlier reads, since its checker judges only the last read.
+func (b batch) misses() (all []miss) {
+	old := map[keyValue]bool{}
+	for _, read := range finalReadsIn(b.before) {
+		for _, done := range read.answers {
+			eachState(done, func(v keyValue) { old[v] = true })
+		}
+	}
+	for _, read := range finalReadsIn(slices.DeleteFunc(slices.Clone(b.after), refused)) {
+		for _, done := range read.answers {
+			has := map[keyValue]bool{}
+			eachState(done, func(v keyValue) { has[v] = true })
+			for _, write := range b.writes {
+				if requestOf(b.readOf(write.asked), "") == requestOf(read.asked, "") && lacks(write.asked, has, old) {
+					all = append(all, miss{write, done})
+				}
+			}
+		}
+	}
+	return all
+}
+
+// lacks reports whether a read with the values has lacks a write. old has the values of the reads before its batch.
+func lacks(write gen.Op, has, old map[keyValue]bool) (lacking bool) {
+	unchanged := func(key string) bool {
+		changed := false
+		for v := range has { // the order makes no difference
+			changed = changed || v.key == key && !old[v] && v.value != "null"
+		}
+		return !changed
+	}
+	eachAccess(write, func(f, key string, value []byte) {
+		switch f {
+		case "write", "w":
+			lacking = unchanged(key)
+		case "transfer":
+			lacking = unchanged(jsontext.Text(jsontext.Field(value, "to")))
+		case "append":
+			lacking = !has[keyValue{key, jsontext.Text(value)}]
+		case "add", jobs.Submit:
+			lacking = !has[keyValue{key, jsontext.Text(value)}]
+			for v := range old { // the order makes no difference
+				lacking = lacking || v.key == key && v.value != "null" && !has[v]
+			}
+		}
+	})
+	return lacking
+}
+
+// eachState is eachValue, but calls yield for each balance if the operation has read accounts. It ignores a failed read.
+func eachState(done gen.Op, yield func(keyValue)) {
+	var balances map[string]json.RawMessage
+	switch {
+	case done.Type != histories.OK:
+	case bytes.HasPrefix(done.Value, []byte("{")) && json.Unmarshal(done.Value, &balances) == nil:
+		for account, balance := range balances { // the order makes no difference
+			yield(keyValue{account, jsontext.Text(balance)})
+		}
+	default:
+		eachValue(done, yield)
+	}
+}
+
+// unlessLacking returns c, but without a verdict if the last reads of some node lack an acknowledged last write. It is for
+// checkers whose model allows any lag. A system that drops all writes after its last fault would satisfy them.
+func unlessLacking(c checker.Checker) checker.Checker {
+	return amend(c, func(r *checker.Result, h histories.History) {
+		var finals []gen.Op
+		for i := checker.EndingOf(h).From; i < h.Len(); i++ {
+			if h.Process(i).Client() {
+				finals = append(finals, h.At(i))
+			}
+		}
+		misses := slices.DeleteFunc(lastBatch(finals).misses(), func(m miss) bool { return !catchup.Marked(h, h.Pair(m.read.Index)) })
+		if len(misses) == 0 || r.Verdict == checker.Unknown {
+			return
+		}
+		m := misses[0]
+		here := slices.DeleteFunc(misses, func(other miss) bool { return other.read.Node != m.read.Node })
+		why := reason.Reason{Why: fmt.Sprintf("the last reads at %s lack %s after the recovery: op %d misses that of op %d at %s",
+			m.read.Node, plural.Count(len(here), "acknowledged write"), m.read.Index, m.write.done.Index, m.write.done.Node)}
+		if catchup.IsOverdue(h, h.Pair(m.read.Index)) {
+			waited := (m.read.Time - m.write.done.Time).Duration().Round(time.Second / 10)
+			why.Code, why.Why = reason.Standstill, fmt.Sprintf("%s, %v later. A store that drops writes or stops replicating satisfies this model too", why.Why, waited)
+		} else {
+			why.Why += catchup.Advice("--recovery")
+		}
+		withhold(r, why)
+	})
+}

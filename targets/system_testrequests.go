@@ -1,0 +1,257 @@
+package targets
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/rounds"
+	"github.com/torture-harness/torture/system"
+)
+
+// This file sends test requests: final operations that change something, in order to show what a node does with
+// them after the last fault. Unlike other final operations they need not succeed, since a standby accepts none.
+
+const (
+	// testsPerNode is the usual number of test requests for each node.
+	testsPerNode = 3
+	// firstTestValue is the least value that a test request writes. It exceeds the values of the load and those of
+	// the probes of jobs, and fits into 32 bits.
+	firstTestValue = 2_000_000_000
+	// A node gets no further test request once failuresMax in a row have failed, and have taken failingMax together.
+	failuresMax, failingMax = 2, time.Second
+)
+
+// A testRequest goes to one node after the other, until some node performs it.
+type testRequest struct {
+	// op returns an attempt. n differs between all attempts of a testSender, so that each can write a new value.
+	op     func(n int) gen.Op
+	node   string // the first choice
+	object string // names what it changes; a node that refuses an object gets no further request for it
+	// until, unless it is 0, marks a request whose failure is a possible answer. Such a request is not repeated after
+	// a failure, and is not sent after that time.
+	until histories.Time
+}
+
+// A testSender sends test requests in rounds. Its methods leave the original unchanged.
+type testSender struct {
+	refusals []system.NoEffect // errors that count as performed, such as held for a lock
+	pending  []testRequest
+	sent     []testRequest // the attempts of the latest round
+	first    int           // the number of sent[0]
+
+	accepts map[objectAt]bool // by each node's latest answer: it has performed a request, rather than refused it
+	streaks map[string]streak // by node
+	last    string            // the node that has last performed a request; "": none has
+	began   histories.Time    // of the first round
+}
+
+type objectAt struct{ object, node string }
+
+// A streak has the failures of a node since its last answer.
+type streak struct {
+	failures     int
+	began, ended histories.Time
+}
+
+func (s streak) with(failure testCall) streak {
+	if s.failures == 0 {
+		s.began = failure.asked.Time
+	}
+	return streak{s.failures + 1, s.began, failure.done.Time}
+}
+
+func (s streak) hopeless() bool {
+	return s.failures >= failuresMax && s.ended >= s.began.Add(failingMax)
+}
+
+// with returns s with more requests.
+func (s testSender) with(requests ...testRequest) testSender {
+	s.pending = slices.Concat(s.pending, requests)
+	return s
+}
+
+// next returns the next round, or nil if no request is left. It must be called after each of its rounds.
+//
+// If no node has performed any request, the attempts go on for the recovery time. A system may serve reads
+// earlier than writes.
+func (s testSender) next(p Params, past rounds.Past) (gen.Generator, testSender) {
+	s, failed := s.after(past.Latest)
+	if s.began == 0 {
+		s.began = past.Now
+	}
+	nodes := answeringNodes(p, past.Finals)
+	hasNoNode := func(r testRequest) bool { return s.route(r, nodes) == "" }
+	if s.last == "" && past.Now < s.began.Add(p.Recovery) && slices.ContainsFunc(s.pending, hasNoNode) {
+		clear(s.accepts)
+		clear(s.streaks)
+		failed = true
+	}
+	var ops []gen.Op
+	pending, trying, until := s.pending, map[objectAt]bool{}, histories.Time(0)
+	s.pending = nil
+	for _, r := range pending {
+		node := s.route(r, nodes)
+		switch at := (objectAt{r.object, node}); {
+		case node == "", r.until != 0 && past.Now >= r.until:
+		case trying[at]: // each refusal or failure takes time, so a node first has to perform one request
+			s.pending = append(s.pending, r)
+		default:
+			n := s.first + len(s.sent)
+			op := catchup.AsTest(r.op(n), n)
+			op.Node, trying[at] = node, !s.accepts[at] || s.streaks[node].failures > 0
+			ops, s.sent, until = append(ops, op), append(s.sent, r), max(until, r.until)
+		}
+	}
+	if ops == nil {
+		return nil, s
+	}
+	round := p.spread(past, ops)
+	if until != 0 {
+		round = gen.TimeLimit((until - past.Now).Duration(), round)
+	}
+	if failed {
+		round = gen.Seq(gen.Sleep(catchUpPause), round)
+	}
+	return round, s
+}
+
+// after returns s after the events of its latest round. It reports whether a request must be repeated after a failure.
+func (s testSender) after(events []gen.Op) (_ testSender, failed bool) {
+	s.accepts, s.streaks = copyOf(s.accepts), copyOf(s.streaks)
+	var again []testRequest
+	for _, c := range testCalls(events) {
+		n, _ := catchup.TestNumber(c.asked)
+		if n < s.first || n >= s.first+len(s.sent) { // of another sender
+			continue
+		}
+		r, node := s.sent[n-s.first], c.done.Node
+		switch at := (objectAt{r.object, node}); {
+		case c.done.Type == histories.OK, c.done.Type == histories.Fail && slices.Contains(s.refusals, system.NoEffect(c.done.Error)):
+			s.accepts[at], s.streaks[node], s.last = true, streak{}, node
+		case refused(c.done):
+			s.accepts[at], s.streaks[node], again = false, streak{}, append(again, r)
+		case r.until == 0:
+			s.streaks[node], again, failed = s.streaks[node].with(c), append(again, r), true
+		}
+	}
+	s.pending, s.first, s.sent = slices.Concat(again, s.pending), s.first+len(s.sent), nil
+	return s, failed
+}
+
+// route returns the node for the next attempt of r, or "" if none is left. After the first choice come the nodes
+// that have performed a request for its object, and then the node that has last performed any.
+func (s testSender) route(r testRequest, nodes []string) string {
+	owners := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !s.accepts[objectAt{r.object, node}] })
+	for _, node := range slices.Concat([]string{r.node}, owners, []string{s.last}, nodes) {
+		accepts, answered := s.accepts[objectAt{r.object, node}]
+		if slices.Contains(nodes, node) && (accepts || !answered) && !s.streaks[node].hopeless() {
+			return node
+		}
+	}
+	return ""
+}
+
+// answeringNodes returns the nodes that have performed a final operation, or have left one to the leader.
+func answeringNodes(p Params, finals []gen.Op) []string {
+	answered := map[string]bool{}
+	for _, ev := range finals {
+		answered[ev.Node] = answered[ev.Node] || ev.Type == histories.OK || ev.Error == string(system.NotLeader)
+	}
+	return slices.DeleteFunc(slices.Clone(p.Nodes), func(node string) bool { return !answered[node] })
+}
+
+// atEachNode returns test requests of which each node gets at least perNode, and each object at least one.
+// Consecutive requests differ in both. op returns an attempt for the object with the index i.
+func atEachNode(nodes []string, perNode, objects int, op func(i, n int) gen.Op) (requests []testRequest) {
+	if len(nodes) == 0 || objects == 0 {
+		return nil
+	}
+	for k := range max(perNode*len(nodes), objects) {
+		i := k % objects
+		requests = append(requests, testRequest{op: func(n int) gen.Op { return op(i, n) }, node: nodes[k%len(nodes)], object: string(keyFromZero(i))})
+	}
+	return requests
+}
+
+// testValue returns the value that the attempt with the number n writes.
+func testValue(n int) json.RawMessage { return histories.Encode(firstTestValue + n) }
+
+// A testCall is a completed attempt of a test request.
+type testCall struct{ asked, done gen.Op }
+
+// testCalls returns the completed test requests among the events of final operations.
+func testCalls(finals []gen.Op) (calls []testCall) {
+	tests, _ := splitTests(finals)
+	asked := map[histories.Process]gen.Op{}
+	for _, ev := range tests {
+		if ev.Type == histories.Invoke {
+			asked[ev.Process] = ev
+		} else {
+			calls = append(calls, testCall{asked[ev.Process], ev})
+		}
+	}
+	return calls
+}
+
+// splitTests returns the events of test requests, and the other events. Only an invocation certainly has the mark.
+func splitTests(finals []gen.Op) (tests, others []gen.Op) {
+	testing := map[histories.Process]bool{}
+	for _, ev := range finals {
+		if ev.Type == histories.Invoke {
+			_, testing[ev.Process] = catchup.TestNumber(ev)
+		}
+		if testing[ev.Process] {
+			tests = append(tests, ev)
+		} else {
+			others = append(others, ev)
+		}
+	}
+	return tests, others
+}
+
+// afterTests returns the generator of a plan whose rounds follow test requests. The plan gets the events of these
+// requests as a part of the load, and not among the final operations. The function requests gets the summary
+// of the load, and the nodes that answer.
+func afterTests[S any](p Params, requests func(load S, nodes []string) []testRequest, plan rounds.Plan[S]) gen.Generator {
+	type state struct {
+		load   S
+		sender testSender
+		tested bool
+	}
+	return rounds.Plan[state]{
+		Summarize: func(s state, events []gen.Op) state {
+			s.load = plan.Summarize(s.load, events)
+			return s
+		},
+		Next: func(s state, past rounds.Past) (round gen.Generator, _ state) {
+			if past.Rounds == 0 {
+				s.sender = s.sender.with(requests(s.load, answeringNodes(p, past.Finals))...)
+			}
+			if !s.tested {
+				if round, s.sender = s.sender.next(p, past); round != nil {
+					return round, s
+				}
+				tests, _ := splitTests(past.Finals)
+				s.load, s.tested = plan.Summarize(s.load, tests), true
+			}
+			_, past.Finals = splitTests(past.Finals)
+			_, past.Latest = splitTests(past.Latest)
+			round, s.load = plan.Next(s.load, past)
+			return round, s
+		},
+	}.Generator()
+}
+
+// onlyTests returns the generator of test requests whose results need no further reads. The function requests gets the nodes that answer.
+func onlyTests(p Params, s testSender, requests func(nodes []string) []testRequest) gen.Generator {
+	return rounds.Plan[testSender]{Next: func(sender testSender, past rounds.Past) (gen.Generator, testSender) {
+		if past.Rounds == 0 {
+			sender = s.with(requests(answeringNodes(p, past.Finals))...)
+		}
+		return sender.next(p, past)
+	}}.Generator()
+}
