@@ -195,7 +195,7 @@ func (q queued) completeEnqueue(done gen.Op) {
 func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
 	left := maps.Clone(load.elements)
 	foundEmpty, refuses := map[string]bool{}, map[string]bool{} // by node
-	var since histories.Time
+	var now, since, sinceLoad histories.Time                    // of the latest dequeue, the latest new element, and the latest one of the load
 	for _, op := range finals {
 		if op.F != "dequeue" || !bytes.Equal(op.Key, key) {
 			continue
@@ -210,17 +210,23 @@ func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
 		if isNew || len(refuses) == 0 {
 			since = op.Time
 		}
+		if isNew && !isTestValue(elementOf(op)) || len(refuses) == 0 {
+			sinceLoad = op.Time
+		}
 		if op.Type == histories.OK && isNull {
 			foundEmpty[op.Node] = true
 		}
-		refuses[op.Node], d.quiet = refused(op), (op.Time - since).Duration()
+		refuses[op.Node], now = refused(op), op.Time
 	}
-	for _, acknowledged := range left {
+	for element, acknowledged := range left { // the order makes no difference
 		if acknowledged {
 			d.missing++
 		}
+		if acknowledged && !isTestValue(element) { // it is no less overdue because a later element has come out
+			since = sinceLoad
+		}
 	}
-	d.empty = len(foundEmpty) > 0
+	d.quiet, d.empty = (now - since).Duration(), len(foundEmpty) > 0
 	for node := range refuses {
 		d.empty = d.empty && (foundEmpty[node] || refuses[node])
 	}

@@ -3,6 +3,7 @@ package targets
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
@@ -179,6 +180,12 @@ func atEachNode(nodes []string, perNode, objects int, op func(i, n int) gen.Op) 
 
 // testValue returns the value that the attempt with the number n writes.
 func testValue(n int) json.RawMessage { return histories.Encode(firstTestValue + n) }
+
+// isTestValue reports whether a value, as JSON, is one of testValue.
+func isTestValue(value string) bool {
+	n, _ := strconv.Atoi(value)
+	return n >= firstTestValue
+}
 
 // A testCall is a completed attempt of a test request.
 type testCall struct{ asked, done gen.Op }

@@ -3,6 +3,7 @@ package etcd
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -62,14 +63,15 @@ func lockWorkload() targets.Workload {
 	}
 }
 
-// lastSections returns a critical section at each node, whose operations are test requests.
+// lastSections returns critical sections whose operations are test requests. A new lock passes from each node to the
+// next, and back to the first.
 func lastSections(p targets.Params) gen.Generator {
 	var sections []gen.Generator
-	for i, node := range p.Nodes {
+	for i, node := range slices.Concat(p.Nodes, p.Nodes[:1]) {
 		sections = append(sections, gen.Map(func(op gen.Op) gen.Op {
 			op.Node = node
 			return catchup.AsTest(op, i)
-		}, section(keyName(1+i%(locks-1)), 0)))
+		}, section(keyName(locks), 0)))
 	}
 	return gen.Reserve(nil, gen.Share{Threads: 1, Generator: gen.Seq(sections...)})
 }
