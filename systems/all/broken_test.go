@@ -67,11 +67,14 @@ var brokenStores = []struct {
 	{"redirects all reads", behaviour{answer: answering(histories.Fail, "not-leader", returnsData)}, false, nil},
 }
 
+func (s subject) usesOnlyPrimary() bool {
+	return s.target.Name == "postgres" || s.target.Name == "redis"
+}
+
 func TestBrokenStoreIsNeverValid(t *testing.T) {
 	eachSubject(t, func(t *testing.T, s subject) {
-		usesOnlyPrimary := s.target.Name == "postgres" || s.target.Name == "redis"
 		for _, broken := range brokenStores {
-			if broken.exempt[s.Workload] != "" || broken.ofReplication && usesOnlyPrimary {
+			if broken.exempt[s.Workload] != "" || broken.ofReplication && s.usesOnlyPrimary() {
 				continue
 			}
 			if o := s.run(t, broken.behaviour); o.Verdict == checker.Valid {

@@ -93,6 +93,7 @@ func TestKeysAreWrittenOnceAndReadAtEveryNode(t *testing.T) {
 		switch key := string(op.Key); {
 		case op.F == "write" && op.Type == histories.Invoke:
 			writes[key]++
+		case op.F == "write":
 		case op.Final && op.Type == histories.Invoke:
 			inFlight++
 			mostInFlight = max(mostInFlight, inFlight)

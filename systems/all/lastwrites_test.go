@@ -1,0 +1,117 @@
+package all
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/system"
+)
+
+// afterLoad is a time between the end of the load and the final operations.
+const afterLoad = histories.Time(7 * time.Second)
+
+// lateDefects are stores that are correct throughout the load.
+var lateDefects = []struct {
+	name string
+	behaviour
+	ofReplication bool
+	exempt        map[string]string
+}{
+	{"drops all writes", losing(afterLoad, everywhere), false, nil},
+	{"one node drops its writes", losing(afterLoad, func(from, _ string) bool { return from == "n3" }), true, nil},
+	{"one node stops sending", losing(afterLoad, fromN3), true, nil},
+	{"stops replicating", losing(afterLoad, toOthers), true, map[string]string{"queue": "each node still delivers its own elements"}},
+	{"one follower freezes", losing(afterLoad, toN3).withPrimary(), true, withoutLocalReads},
+}
+
+func TestDefectThatBeginsAfterTheLoadIsNeitherValidNorVacuous(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		for _, defect := range lateDefects {
+			if defect.exempt[s.Workload] != "" || defect.ofReplication && s.usesOnlyPrimary() {
+				continue
+			}
+			if o := s.run(t, defect.behaviour); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
+				t.Errorf("%s: %v", defect.name, o)
+			}
+		}
+	})
+}
+
+// testRequests returns the nodes that have performed a test request of o, and the time from the first such request
+// to the last final operation.
+func (o outcome) testRequests() (nodes []string, took time.Duration) {
+	h, began := o.history, histories.Time(0)
+	for c := range h.Spans() {
+		if catchup.IsTest(h, c.Begin) {
+			if began == 0 {
+				began = h.Time(c.Begin)
+			}
+			if c.Outcome == histories.OK || h.Error(c.End) == "held" {
+				nodes = append(nodes, h.Node(c.Begin))
+			}
+		}
+		if began > 0 && h.Final(c.Begin) {
+			took = (h.Time(c.End) - began).Duration()
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes), took
+}
+
+func TestEachNodeThatAcceptsWritesGetsSomeWithinTwoSeconds(t *testing.T) {
+	writeAtStandby := func(op histories.Op) bool { return op.Node == "n3" && !gen.ReadOnly(op) }
+	atFollower := func(op histories.Op) bool { return op.Node != "n1" }
+	eachSubject(t, func(t *testing.T, s subject) {
+		if s.target.Name != anySystem().Name {
+			t.Skip("the system decides which nodes serve")
+		}
+		for _, c := range []struct {
+			name string
+			behaviour
+			accepting []string
+		}{
+			{"all nodes", behaviour{}, []string{"n1", "n2", "n3"}},
+			{"a standby", behaviour{answer: answering(histories.Fail, string(system.NotLeader), writeAtStandby)}, []string{"n1", "n2"}},
+			{"a leader", behaviour{answer: answering(histories.Fail, string(system.NotLeader), atFollower)}, []string{"n1"}},
+		} {
+			o := s.run(t, c.behaviour)
+			if nodes, took := o.testRequests(); o.Verdict != checker.Valid || !slices.Equal(nodes, c.accepting) || took > 2*time.Second {
+				t.Errorf("%s: %v, with test requests at %v for %v; want %v", c.name, o, nodes, took, c.accepting)
+			}
+			want := "the effects of writes after the recovery at " + strings.Join(c.accepting, ", ")
+			if s.Workload != "lock" && !slices.Contains(o.Checked, want) { // a lock's test requests must be refused
+				t.Errorf("%s: checked %q, want %q", c.name, o.Checked, want)
+			}
+		}
+	})
+}
+
+func TestWritesThatANodeFailsAreNotListedAsChecked(t *testing.T) {
+	writeAtStandby := func(op histories.Op) bool { return op.Node == "n3" && !gen.ReadOnly(op) }
+	o := subjectOf(anySystem(), "register", "", 1).run(t, behaviour{answer: answering(histories.Fail, "read-only", writeAtStandby)})
+	if _, took := o.testRequests(); o.Verdict != checker.Valid || took > 2*time.Second {
+		t.Errorf("%v, with test requests for %v", o, took)
+	}
+	const writes = "the effects of writes after the recovery at "
+	unchecked := func(s string) bool { return strings.HasPrefix(s, writes+"n3: it acknowledged none") }
+	if !slices.Contains(o.Checked, writes+"n1, n2") || !slices.ContainsFunc(o.Unchecked, unchecked) {
+		t.Errorf("checked %q, and not %q", o.Checked, o.Unchecked)
+	}
+}
+
+func TestStoreThatFailsSomeTestRequestsIsValid(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		r := rand.New(rand.NewPCG(s.Seed, 3))
+		busy := func(op histories.Op) bool { return op.Final && r.IntN(5) == 0 }
+		if o := s.run(t, behaviour{answer: answering(histories.Fail, "busy", busy)}); o.Verdict != checker.Valid {
+			t.Error(o)
+		}
+	})
+}
