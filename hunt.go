@@ -46,7 +46,8 @@ const envSeed = "TORTURE_SEED"
 
 // Hunt simulates many runs of a target in parallel. Each has a seed, from which its
 // cluster, load and faults are drawn. The test fails if a run violates a guarantee, if a
-// run has no verdict, or if most runs are vacuous. The message shows the few operations
+// run has no verdict, or if most runs are vacuous. It also fails if at least three runs had
+// one kind of fault, and all of these are vacuous. The message shows the few operations
 // and faults that suffice for the violation, the run's directory, and the command that
 // repeats it. A hunt ends before the test's deadline.
 //

@@ -27,7 +27,8 @@ that --html, --junit and --summary name. Only --on kubernetes adds to a store.
 
 The verdict is invalid if any shard has a find that is not known. Otherwise it is unknown if a shard is
 missing, repeated or unfinished, or is of another hunt or another build of torture. It is also unknown
-if a store has no shard, and vacuous if most seeds are.
+if a store has no shard, and vacuous if most seeds are. It is vacuous too if at least three seeds
+had one kind of fault, and all of these are vacuous.
 
 With --on kubernetes, the argument names a Job of hunt --on kubernetes, unless there is only one. Merge
 waits for its shards, brings them into --store, and removes the Job. After an interrupt, the hunt goes on.` + exitStatus + seeAlso("hunt", "kubernetes"),

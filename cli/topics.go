@@ -298,6 +298,7 @@ func exitStatusTopic() *cobra.Command {
   255  torture itself failed or crashed, a client program is broken, or a real system did not start
 
 Over several runs the most severe code wins: 255, then 1, 2, 3, and 0 if all are valid. A hunt
-tolerates some vacuous seeds, and is vacuous itself if most of its seeds are. A soak is unknown if
+tolerates some vacuous seeds, and is vacuous itself if most of its seeds are. It is vacuous
+too if at least three seeds had one kind of fault, and all of these are vacuous. A soak is unknown if
 it has valid rounds, but its system stops taking some kind of write.`, "exit-codes", "exit", "verdicts")
 }

@@ -55,6 +55,11 @@ type Tally struct {
 	Faults int `json:"faults,omitempty"`
 	// FaultsPerMinute is Faults divided by Elapsed. It is set at the end of the hunt.
 	FaultsPerMinute float64 `json:"faults-per-minute,omitempty"`
+
+	// ByFault counts the seeds of each kind of fault, sorted by kind. The records of earlier revisions lack it.
+	ByFault []FaultTally `json:"by-fault,omitempty"`
+	// VacuousFaults are the elements of ByFault that keep the hunt from being valid. It is set at the end of the hunt.
+	VacuousFaults []FaultTally `json:"vacuous-faults,omitempty"`
 }
 
 // Reason explains why a seed has no verdict, is unproven, or had a second try.
@@ -85,6 +90,7 @@ func (t *Tally) add(r Seed, again bool) {
 		t.WhySecondTry = append(t.WhySecondTry, Reason{Seed: r.Seed, Why: r.FailedStart})
 	}
 	t.addGaps(r.Gaps)
+	t.countFaults(r)
 	switch {
 	case r.Error != "":
 		t.fail(r)
@@ -138,6 +144,9 @@ func (t *Tally) Add(others ...*Tally) {
 		addCounts(&t.Permitted, o.Permitted)
 		addCounts(&t.Excused, o.Excused)
 		addCounts(&t.UnprovenBy, o.UnprovenBy)
+		for _, f := range o.ByFault {
+			t.addFault(f)
+		}
 		if o.Gaps != nil {
 			t.addGaps(o.Gaps.Classes)
 		}
@@ -189,7 +198,7 @@ func (t *Tally) keep(keep func(*Seed)) {
 }
 
 // conclude sets state and verdict at the end of the hunt. A hunt may have some vacuous
-// seeds; it is vacuous if more than half of them are.
+// seeds; it is vacuous if more than half of them are, or if it has VacuousFaults.
 func (t *Tally) conclude(interrupted bool) {
 	if t.Elapsed > 0 {
 		t.FaultsPerMinute = float64(t.Faults) / t.Elapsed.Minutes()
@@ -199,6 +208,7 @@ func (t *Tally) conclude(interrupted bool) {
 		slices.SortFunc(list, bySeed)
 	}
 	slices.SortFunc(t.Found, func(a, b Seed) int { return int(int64(a.Seed - b.Seed)) })
+	t.VacuousFaults = t.vacuousFaults()
 	switch {
 	case t.Failed > 0:
 		t.State = store.Failed
@@ -212,12 +222,15 @@ func (t *Tally) conclude(interrupted bool) {
 		t.Verdict = checker.Invalid
 	case t.State != store.Complete || t.Unknown > 0 || t.Seeds == 0:
 		t.Verdict = checker.Unknown
-	case t.Vacuous > t.Valid+t.Known:
+	case t.MostlyVacuous() || len(t.VacuousFaults) > 0:
 		t.Verdict = checker.Vacuous
 	default:
 		t.Verdict = checker.Valid
 	}
 }
+
+// MostlyVacuous reports whether more seeds are vacuous than have passed.
+func (t *Tally) MostlyVacuous() bool { return t.Vacuous > t.Valid+t.Known }
 
 // String returns a summary of a few lines for the terminal.
 func (t *Tally) String() string {
@@ -254,12 +267,19 @@ func (t *Tally) String() string {
 	if cut != "" {
 		fmt.Fprintf(&b, "\n%s: %d of %s were not run to the end", cut, t.Asked-t.Seeds, seeds(t.Asked))
 	}
-	if t.Verdict == checker.Vacuous && t.Vacuous < t.Seeds {
+	if t.Verdict == checker.Vacuous && t.MostlyVacuous() && t.Vacuous < t.Seeds {
 		b.WriteString("\nthe hunt is vacuous, since most of its seeds are")
 	}
 	again := func(command string) {
 		if command != "" {
 			b.WriteString("\n    " + command)
+		}
+	}
+	if t.Verdict != checker.Invalid && !t.MostlyVacuous() { // otherwise the cause is hardly a single kind of fault
+		for _, f := range t.VacuousFaults {
+			fmt.Fprintf(&b, "\nthe hunt is not valid, since %s", f)
+			again(f.Example.Repeat)
+			fmt.Fprintf(&b, "\n  to get a verdict, %s", f.Remedy())
 		}
 	}
 	const most = 20

@@ -112,6 +112,9 @@ func readRecord(path, program string) (*record, error) {
 		for i := range r.Tally.Found {
 			move(&r.Tally.Found[i].Run, &r.Tally.Found[i].Repeat)
 		}
+		for i := range r.Tally.ByFault {
+			move(&r.Tally.ByFault[i].Run, &r.Tally.ByFault[i].Example.Repeat)
+		}
 	}
 	return r, nil
 }

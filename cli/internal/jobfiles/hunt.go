@@ -44,7 +44,11 @@ func (j *Files) AddHunt(r hunts.Result) {
 	if groups := r.GroupsText(); groups != "" {
 		j.job.Story = strings.TrimSpace(groups+"\n\n"+j.job.Story) + "\n"
 	}
-	if reasons := slices.Concat(r.WhyFailed, r.WhyUnknown, r.WhyVacuous); len(j.job.Repeat) == 0 && j.job.Why != "" && len(reasons) > 0 && r.Problems == nil {
+	reasons := slices.Concat(r.WhyFailed, r.WhyUnknown)
+	if len(r.VacuousFaults) > 0 && !r.MostlyVacuous() {
+		reasons = append(reasons, r.VacuousFaults[0].Example)
+	}
+	if reasons = append(reasons, r.WhyVacuous...); len(j.job.Repeat) == 0 && j.job.Why != "" && len(reasons) > 0 && r.Problems == nil {
 		j.job.Repeat = []string{reasons[0].Repeat} // this run prints what to change
 	}
 }
@@ -257,6 +261,9 @@ func whyUnproven(r hunts.Result) string {
 		return "no seed was valid"
 	case 2*r.Vacuous > r.Seeds:
 		return fmt.Sprintf("%d of %d seeds were vacuous", r.Vacuous, r.Seeds)
+	case len(r.VacuousFaults) > 0:
+		f := r.VacuousFaults[0]
+		return fmt.Sprintf("all %d seeds with %s faults were vacuous. To get a verdict, %s. The reason of %s", f.Seeds, f.Kind, f.Remedy(), f.Example)
 	}
 	return ""
 }

@@ -46,3 +46,21 @@ func TestCaveatsOfAHunt(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultWithOnlyVacuousSeeds(t *testing.T) {
+	example := hunt.Reason{Seed: 7, Why: "no kill fault was injected", Repeat: "torture run --seed 7"}
+	r := hunts.Result{Tally: &hunt.Tally{}, Settings: hunts.Settings{Guarantees: []string{"txn"}}}
+	r.Add(&hunt.Tally{
+		Seeds: 9, Valid: 5, Vacuous: 4, WhyVacuous: []hunt.Reason{{Seed: 1, Why: "so", Repeat: "torture run --seed 1"}},
+		ByFault: []hunt.FaultTally{{Kind: "kill", Seeds: 3, Vacuous: 3, Example: example}},
+	})
+	j := Files{JUnit: "junit.xml", job: report.Job{Verdict: r.Verdict}}
+	j.AddHunt(r)
+	for _, text := range []string{string(report.Summary(j.job)), string(report.JUnit(j.job)), r.String()} {
+		for _, want := range []string{"all 3 seeds with kill faults", example.Why, example.Repeat, "leave kill out of --nemesis"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("no %q in\n%s", want, text)
+			}
+		}
+	}
+}
