@@ -41,8 +41,8 @@ type Hunt struct {
 	// reports whether a seed is what the hunt searches; nil: invalid ones. Called
 	// concurrently
 	Wanted func(Seed) bool
-	// Known reports whether an invalid seed shows only known defects. Such a seed is not found, and
-	// does not make the hunt invalid. If it has the verdict Seed.Otherwise, it counts with that one.
+	// Known reports whether all symptoms of a seed are those of known defects. Such a seed is not found, and
+	// does not fail the hunt. If it has the verdict Seed.Otherwise, it counts with that one.
 	// Known is called concurrently, and may be nil.
 	Known func(Seed) bool
 	// Judged is called for each seed that the tally counts, one at a time. It may be nil.
@@ -221,11 +221,8 @@ func (h *Hunt) request(m store.Manifest) Request { return Request{Manifest: m, C
 
 // add adds the result of a seed. again is set if it was run twice.
 func (h *Hunt) add(res Seed, again bool) {
-	res.Known = res.Error == "" && res.Verdict == checker.Invalid && h.Known != nil && h.Known(res)
+	res = res.Counted(h.Known)
 	found := res.Error == "" && !res.Known && h.wanted(res)
-	if res.Known && res.Otherwise != nil {
-		res.Known, res.Verdict, res.Why = false, *res.Otherwise, "apart from its known finds, "+res.Why
-	}
 	if h.Again != nil && res.Repeat == "" && (res.Error != "" || res.Verdict != checker.Valid || len(res.Unproven) > 0) {
 		res.Repeat = h.Again(res.Seed)
 	}

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,11 +14,50 @@ import (
 var outages = slices.Concat(kinds.Names("panics"), kinds.Names("logs"), kinds.Names("recovery"), kinds.Names("availability"),
 	[]string{"livelock", "no-progress", "stalled"})
 
-// setOtherwise sets Otherwise and Why of an invalid seed with the result r. No anomaly explains why a checker could not
-// decide, but an outage explains why too little happened. A low number of operations alone does not count, since
-// they have sufficed for an anomaly.
+// Counted returns s with the verdict that it has in a hunt. known is as Hunt.Known, and may be nil.
+//
+// A seed whose symptoms are all known gets its verdict Otherwise, or else the mark Known. A seed
+// whose anomalies are known, but not its standstills, is unknown.
+func (s Seed) Counted(known func(Seed) bool) Seed {
+	const apart = "apart from its known finds, "
+	if s.Known = false; s.Error != "" || known == nil || s.Verdict != checker.Invalid && !s.StoodStill() {
+		return s
+	}
+	violations := s
+	violations.Symptoms = nil
+	var reasons []string
+	for _, symptom := range s.Symptoms {
+		if symptom.Standstill {
+			reasons = append(reasons, symptom.Cause+": "+symptom.Sentence)
+		} else {
+			violations.Symptoms = append(violations.Symptoms, symptom)
+		}
+	}
+	switch allKnown := known(s); {
+	case allKnown && s.Otherwise == nil:
+		s.Known = true
+	case allKnown:
+		s.Verdict, s.Why = *s.Otherwise, apart+cmp.Or(s.WhyOtherwise, s.Why)
+	case s.Verdict == checker.Invalid && s.StoodStill() && known(violations):
+		if s.Otherwise != nil {
+			reasons = append(reasons, s.Why)
+		}
+		s.Verdict, s.Why = checker.Unknown, apart+strings.Join(reasons, "; ")
+	}
+	return s
+}
+
+// setOtherwise sets Otherwise and its reason, for a seed with symptoms and the result r. No symptom explains why another
+// checker could not decide, but an outage or a standstill explains why too little happened. A low number of operations
+// alone does not count, since they have sufficed for an anomaly.
 func (res *Seed) setOtherwise(r checker.Result) {
-	hadOutage := slices.ContainsFunc(res.Kinds, func(kind string) bool { return slices.Contains(outages, kind) })
+	if r.Verdict == checker.Unknown { // its reasons include those of its parts, and those of the rules of verdicts
+		if res.WhyOtherwise = besidesStandstills(r); res.WhyOtherwise != "" {
+			res.Otherwise = new(checker.Unknown)
+		}
+		return
+	}
+	hadOutage := res.StoodStill() || slices.ContainsFunc(res.Kinds, func(kind string) bool { return slices.Contains(outages, kind) })
 	lacksMore := func(a checker.Anomaly) bool { return a.Part == "stats" && !strings.HasPrefix(a.Kind, "few-operations") }
 	if !slices.ContainsFunc(r.Anomalies, lacksMore) {
 		r.Parts = slices.DeleteFunc(slices.Clone(r.Parts), func(p checker.Result) bool { return p.Checker == "stats" && p.Verdict == checker.Vacuous })
@@ -30,10 +70,14 @@ func (res *Seed) setOtherwise(r checker.Result) {
 }
 
 // reasonsFor returns the reason of each single checker in r that has the verdict v. A checker with anomalies
-// may also have been unable to decide.
+// may also have been unable to decide. A standstill is left out, since it is a symptom.
 func reasonsFor(v checker.Verdict, r checker.Result) (reasons []string) {
 	if len(r.Parts) == 0 && r.Verdict == v {
-		return []string{r.Checker + ": " + r.Why}
+		why := besidesStandstills(r)
+		if why == "" && r.Why != "" {
+			return nil
+		}
+		return []string{r.Checker + ": " + why}
 	}
 	if why, ok := r.Stats[reason.UndecidedStat].(string); ok && v == checker.Unknown && r.Verdict == checker.Invalid {
 		return []string{r.Checker + ": " + why}

@@ -57,13 +57,14 @@ type Seed struct {
 	// FailedStart is the error of a first try that ended before its first operation. The other fields
 	// describe the second try.
 	FailedStart string `json:"failed-start,omitempty"`
-	// Symptoms tell the anomalies of an invalid seed apart.
+	// Symptoms tell the anomalies of an invalid seed apart. Its standstills follow them. An unknown seed may have standstills too.
 	Symptoms []Symptom `json:"symptoms,omitempty"`
-	// Otherwise is the verdict that an invalid seed would have without its anomalies, and nil if that is Valid.
-	// Why then has the reason.
-	Otherwise *checker.Verdict `json:"otherwise,omitempty"`
+	// Otherwise is the verdict that a seed would have without its symptoms, and nil if that is Valid.
+	// The reason is in Why if the seed is invalid, and in WhyOtherwise if it is unknown.
+	Otherwise    *checker.Verdict `json:"otherwise,omitempty"`
+	WhyOtherwise string           `json:"why-otherwise,omitempty"`
 
-	Known   bool          `json:"known,omitempty"` // the seed is invalid, but passes; see Hunt.Known
+	Known   bool          `json:"known,omitempty"` // the seed has symptoms, but passes; see Hunt.Known
 	Why     string        `json:"why,omitempty"`
 	Ops     int           `json:"ops"`            // events in the history
 	Steps   uint64        `json:"steps"`          // events handled by nodes
@@ -172,9 +173,9 @@ func (res *Seed) judged(tr *run.Trial, columns []targets.Column, h histories.His
 // that uses it leaves out nothing that a Tally counts.
 func (res *Seed) SetResult(h histories.History, r checker.Result) {
 	res.Verdict, res.Kinds, res.Why = r.Verdict, run.Kinds(r), r.Why
-	res.Symptoms, res.Excused = Symptoms(h, r), r.ExcusedKinds
-	res.Permits, res.Unproven, res.Otherwise = nil, nil, nil
-	if r.Verdict == checker.Invalid {
+	res.Symptoms, res.Excused = append(Symptoms(h, r), standstills(h, r)...), r.ExcusedKinds
+	res.Permits, res.Unproven, res.Otherwise, res.WhyOtherwise = nil, nil, nil, ""
+	if r.Verdict == checker.Invalid || res.StoodStill() {
 		res.setOtherwise(r)
 	}
 	for _, a := range r.Permitted {

@@ -14,10 +14,13 @@ import (
 	"github.com/torture-harness/torture/run"
 )
 
-// A Symptom is one way in which a run is invalid. Runs that show one defect tend to have the same
+// A Symptom is one way in which a run is invalid, or a standstill. Runs that show one defect tend to have the same
 // Anomaly, Shape, Cause and Service.
 type Symptom struct {
 	Anomaly string `json:"anomaly"` // its kind
+	// Standstill is true if the symptom is no anomaly, but leaves a checker without a verdict because the system stood still.
+	// Anomaly is then "standstill", and Cause is the path of the checker. A standstill follows no other symptom.
+	Standstill bool `json:"standstill,omitempty"`
 	// Former is the kind that earlier revisions gave the anomaly, if that was another one.
 	Former string `json:"former,omitempty"`
 	// Shape is the shape of the damage, such as "tail" if all writes after some time are missing. It is "" if no shape applies.

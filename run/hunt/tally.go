@@ -22,7 +22,7 @@ type Tally struct {
 	Seeds   int             `json:"seeds"` // seeds that were judged
 	Valid   int             `json:"valid"`
 	Invalid int             `json:"invalid"`
-	Known   int             `json:"known,omitempty"` // invalid seeds that pass, and that Invalid leaves out
+	Known   int             `json:"known,omitempty"` // seeds with only known symptoms; Invalid and Unknown leave them out
 	Vacuous int             `json:"vacuous"`
 	Unknown int             `json:"unknown"`
 	Failed  int             `json:"failed"`

@@ -31,9 +31,9 @@ const (
 // examines reports whether the hunt replays its new finds.
 func (c *Campaign) examines() bool { return c.examiner != nil && !c.Spec.Search.NoShrink }
 
-// unexamined returns the new finds that have a run, the most frequent first.
+// unexamined returns the new finds that have a run, the most frequent first. A standstill has no anomaly that a replay could show.
 func (c *Campaign) unexamined() []hunts.Group {
-	return slices.DeleteFunc(c.recorder.Groups(), func(g hunts.Group) bool { return g.Known || g.Run == "" || g.Examination != nil })
+	return slices.DeleteFunc(c.recorder.Groups(), func(g hunts.Group) bool { return g.Known || g.Standstill || g.Run == "" || g.Examination != nil })
 }
 
 // allowance returns the time for the examination of some finds, in a hunt that takes the time whole.

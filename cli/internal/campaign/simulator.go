@@ -84,6 +84,7 @@ func (e *Simulator) Capacity() int {
 func (e *Simulator) Judged(hunt.Seed) (*conduct.Outcome, bool) { return nil, false }
 
 // Finish also keeps the examples of each known group. They show which guarantees the group breaks.
+// It keeps that of each standstill too, which is probably a defect.
 func (e *Simulator) Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder) {
 	if k := e.First(); k != nil && k.Run != nil {
 		t.Run = k.Run
@@ -94,7 +95,7 @@ func (e *Simulator) Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder
 	kept := map[uint64]bool{}
 	for _, g := range r.Groups() {
 		for _, example := range g.Examples() {
-			if g.Known && example.Run == "" && !kept[example.Seed] && ctx.Err() == nil {
+			if (g.Known || g.Standstill) && example.Run == "" && !kept[example.Seed] && ctx.Err() == nil {
 				s := hunt.Seed{Seed: example.Seed, Manifest: e.campaign.Source.Manifest(example.Seed)}
 				keeper.Keep(ctx, &s)
 				r.Kept(s.Seed, s.Run)

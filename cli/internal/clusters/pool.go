@@ -24,6 +24,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/hunted"
 	"github.com/torture-harness/torture/internal/real/pinned"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/shell"
 	"github.com/torture-harness/torture/internal/symptom"
 	"github.com/torture-harness/torture/nemesis"
@@ -156,7 +157,7 @@ func (w worker) try(ctx context.Context, m store.Manifest) (hunt.Seed, *conduct.
 		o, err = w.perform(ctx, seed)
 	}
 	res := seedOf(seed, o)
-	isFind := res.Verdict == checker.Invalid && !w.cfg.Known(res)
+	isFind := w.counted(res) == checker.Invalid
 	switch {
 	case errors.As(err, new(proc.Failure)) && (isFind || ctx.Err() != nil): // the tally will not have this error
 		w.say(fmt.Sprintf("seed %d: %v", seed, err))
@@ -175,10 +176,10 @@ func (w worker) try(ctx context.Context, m store.Manifest) (hunt.Seed, *conduct.
 
 // counted returns the verdict with which a seed counts in the hunt. Known finds do not affect it.
 func (p *Pool) counted(s hunt.Seed) checker.Verdict {
-	if s.Verdict != checker.Invalid || !p.cfg.Known(s) {
-		return s.Verdict
+	if s = s.Counted(p.cfg.Known); s.Known {
+		return checker.Valid
 	}
-	return *cmp.Or(s.Otherwise, new(checker.Valid))
+	return s.Verdict
 }
 
 func provenValid(s hunt.Seed) bool { return s.Verdict == checker.Valid && len(s.Unproven) == 0 }
@@ -307,6 +308,8 @@ func resultOf(res hunt.Seed) string {
 		result = "failed"
 	} else if res.Verdict == checker.Invalid {
 		result += ": " + strings.Join(res.Kinds, ", ")
+	} else if res.StoodStill() {
+		result += ": " + reason.Standstill
 	} else if len(res.Unproven) > 0 {
 		result += " but unproven"
 	}
@@ -326,7 +329,8 @@ func seedOf(seed uint64, o *conduct.Outcome) hunt.Seed {
 	if cut := o.Cut(); cut != "" && res.Verdict == checker.Invalid {
 		res.Otherwise, res.Why = new(checker.Unknown), cut
 	}
-	res.Ops, res.Why = o.Ops, nodename.Services(o.Manifest.Services).Annotate(res.Why)
+	services := nodename.Services(o.Manifest.Services)
+	res.Ops, res.Why, res.WhyOtherwise = o.Ops, services.Annotate(res.Why), services.Annotate(res.WhyOtherwise)
 	for _, fault := range o.History.Intervals() {
 		if fault.Verified {
 			res.Faults++

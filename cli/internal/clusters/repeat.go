@@ -51,7 +51,7 @@ func (w worker) repeat(ctx context.Context, first hunt.Seed, o *conduct.Outcome)
 	switch {
 	case kept && !slices.ContainsFunc(first.Excused, unexplained):
 		return again, other
-	case kept && !w.cfg.Known(again), again.Error != "" && ctx.Err() == nil:
+	case kept && w.counted(again) == checker.Invalid, again.Error != "" && ctx.Err() == nil:
 		again.Excused = slices.Compact(slices.Sorted(slices.Values(slices.Concat(first.Excused, again.Excused))))
 		return again, other
 	case ctx.Err() == nil:

@@ -101,7 +101,7 @@ func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error
 
 // compare compares a round with the earlier ones, and notes a stall. Only the first round that passes clears one, since
 // a system may need time to start. A later one may have a workload that the stall does not affect.
-// A round with only known finds passes too, unless it shows a stall itself. Among the attempts of a vacuous round, each
+// A round with only known finds passes too, unless it shows a stall that is none of them. Among the attempts of a vacuous round, each
 // operation but torture's own reads counts as a write. A valid round is compared only with those that had its workload and
 // keys. One of these must have had at least its rate and clients.
 func (s *Soak) compare(res hunt.Seed) {
@@ -113,8 +113,10 @@ func (s *Soak) compare(res hunt.Seed) {
 	}
 	verdict, why := s.counted(res), ""
 	switch {
+	case verdict == checker.Unknown && res.StoodStill() && !s.cfg.Known(res):
+		why = res.Counted(s.cfg.Known).Why
 	case verdict != checker.Valid && verdict != checker.Vacuous:
-	case res.Verdict != checker.Valid && s.baseline.StoodStill(o.Result): // a known find excuses no stall
+	case res.Verdict != checker.Valid && !res.StoodStill() && s.baseline.StoodStill(o.Result): // only a known standstill excuses a stall
 		why = cmp.Or(res.Why, "too little succeeded beside its known finds")
 	case verdict == checker.Valid:
 		if !s.passed {

@@ -46,14 +46,23 @@ func TestSoakComparesItsRounds(t *testing.T) {
 		counts := map[string]any{"operations": map[string]any{"write": map[string]int{"ok": attempts}}}
 		return checker.Result{Verdict: v, Parts: []checker.Result{{Checker: "model", Verdict: checker.Vacuous}, {Checker: "stats", Verdict: checker.Valid, Stats: counts}}}
 	}
+	stoodStill := func(name string) checker.Result {
+		f := checker.Find(checker.Declaration{Name: name})
+		f.Stalled("nothing arrives")
+		r := f.Result()
+		r.Parts = append(frozen(checker.Unknown, 100).Parts, r)
+		return r
+	}
 	results := map[rune]checker.Result{
 		'v': {Verdict: checker.Valid}, 'k': {Verdict: checker.Invalid},
 		'l': frozen(checker.Vacuous, 3), 's': frozen(checker.Vacuous, 100), 'S': frozen(checker.Invalid, 100),
+		'u': stoodStill("new"), 'U': stoodStill("known"),
 	}
-	// The rounds are valid, known, light, or stand still. In S, a known find comes with the standstill.
-	for rounds, want := range map[string]int{"vlvl": -1, "ssv": -1, "vs": 1, "ksv": 1, "vSv": 1, "svss": 2, "ss": 0, "vllllllsv": 7} {
+	// The rounds are valid, known, light, or stand still. In S, a known find comes with the standstill. In u, a checker
+	// reports the standstill. In U, that one is known.
+	for rounds, want := range map[string]int{"vlvl": -1, "ssv": -1, "vs": 1, "ksv": 1, "vSv": 1, "svss": 2, "ss": 0, "vllllllsv": 7, "vuv": 1, "vUv": -1, "Us": 1} {
 		plan, _ := planOf(t, store.Manifest{})
-		s := NewSoak(Config{Known: func(hunt.Seed) bool { return true }}, NewQueue(plan, hunts.Share{}))
+		s := NewSoak(Config{Known: func(s hunt.Seed) bool { return len(s.Symptoms) == 0 || s.Symptoms[0].Cause == "known" }}, NewQueue(plan, hunts.Share{}))
 		wantRun := ""
 		for i, letter := range rounds {
 			o := &conduct.Outcome{Run: t.TempDir(), State: store.Complete, Result: results[letter]}

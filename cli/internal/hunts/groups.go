@@ -29,6 +29,9 @@ type Group struct {
 	Under    []string `json:"under,omitempty"` // the kinds of faults that preceded it too often for a coincidence
 	Example           // a seed that the anomaly begins, with few faults; or any that was kept
 
+	// Standstill is true if the symptom makes its seeds unknown, and not invalid. Cause is then the path of a checker.
+	Standstill bool `json:"standstill,omitempty"`
+
 	// Examination is nil unless a hunt in containers has replayed the find.
 	Examination *Examination `json:"examination,omitempty"`
 
@@ -68,7 +71,8 @@ func KeyOf(s hunt.Symptom) symptom.Key {
 
 func classOf(s hunt.Symptom, known Known) class { return class{KeyOf(s), known.entry(s)} }
 
-// groups returns the groups of the sightings: new ones before known ones, and the most frequent first.
+// groups returns the groups of the sightings: new ones before known ones, violations before standstills,
+// and the most frequent first.
 func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	seen := all.sorted()
 	heads, followers := map[class][]sighting{}, map[class][]sighting{}
@@ -108,7 +112,8 @@ func (all sightings) groups(known Known, faults faultCounts) (groups []Group) {
 	}
 	rank := map[bool]int{true: 1}
 	slices.SortFunc(groups, func(a, b Group) int {
-		return cmp.Or(rank[a.Known]-rank[b.Known], b.Seeds-a.Seeds, cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Anomaly, b.Anomaly), a.Key().Compare(b.Key()))
+		return cmp.Or(rank[a.Known]-rank[b.Known], rank[a.Standstill]-rank[b.Standstill], b.Seeds-a.Seeds,
+			cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Anomaly, b.Anomaly), a.Key().Compare(b.Key()))
 	})
 	return groups
 }
@@ -215,6 +220,7 @@ func seedsOf(some []sighting) int {
 func groupOf(members, followers []sighting, faults faultCounts) Group {
 	example := exampleOf(members)
 	g := Group{Anomaly: example.Anomaly, Shape: example.Shape, Service: example.Service, Cause: example.Cause, Sentence: example.Sentence, Example: example.Example}
+	g.Standstill = example.Standstill
 	fewest := slices.MinFunc(members, func(a, b sighting) int { return len(a.Faults) - len(b.Faults) })
 	g.Seeds, g.Faults = seedsOf(members), append([]string{}, fewest.Faults...)
 	always := g.Faults

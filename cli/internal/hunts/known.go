@@ -173,7 +173,7 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 		all[j].Follows = nil
 		all[i].Follows = new(all[j])
 		all[i].Follows.Sentence = ""
-		if s.Follows == nil {
+		if s.Follows == nil && !s.Standstill {
 			newFirst = all[i].Follows
 		}
 	}

@@ -167,9 +167,9 @@ func (r *record) difference(model *record) string {
 	return ""
 }
 
-// finds returns the sightings of r that are not known.
+// finds returns the sightings of r that are violations, and not known.
 func (r *record) finds() []sighting {
-	return slices.DeleteFunc(slices.Clone(r.Sightings), func(s sighting) bool { return r.Settings.Known.entry(s.Symptom) != "" })
+	return slices.DeleteFunc(slices.Clone(r.Sightings), func(s sighting) bool { return s.Standstill || r.Settings.Known.entry(s.Symptom) != "" })
 }
 
 // progress returns a number that is the larger, the more of its seeds r has judged.

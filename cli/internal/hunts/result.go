@@ -3,6 +3,7 @@ package hunts
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
@@ -114,9 +115,11 @@ func (r Result) String() string {
 const groupsShown = 50
 
 // GroupsText returns the groups and the absent entries. It returns "" for a hunt with neither
-// --keep-going nor --known, which ends before a frequency means anything.
+// --keep-going nor --known, which ends before a frequency means anything. A standstill ends no hunt, and so is listed.
 func (r Result) GroupsText() string {
-	if !r.Settings.KeepGoing && r.Settings.Known == nil || len(r.Groups)+len(r.Absent) == 0 {
+	stoodStill := slices.ContainsFunc(r.Groups, func(g Group) bool { return g.Standstill })
+	endsEarly := !r.Settings.KeepGoing && r.Settings.Known == nil
+	if endsEarly && (!stoodStill || r.Verdict == checker.Invalid) || len(r.Groups)+len(r.Absent) == 0 {
 		return ""
 	}
 	lines := []string{plural.Count(len(r.Groups), "find")}
@@ -124,6 +127,9 @@ func (r Result) GroupsText() string {
 		lines[0] += fmt.Sprintf(": %d new, %d known; %d absent", r.New(), len(r.Groups)-r.New(), len(r.Absent))
 	}
 	lines[0] += " (a find is a group of invalid runs with the same symptom)"
+	if stoodStill {
+		lines = append(lines, "the runs of a standstill are unknown: the system stopped making progress or lacked acknowledged data, but no violation is proven")
+	}
 	if r.New() > 0 {
 		lines = append(lines, fmt.Sprintf("to keep a find from failing later hunts, copy the text after %q into a --known file", r.Status(Group{})),
 			`that text names the main anomaly; any anomalies after "with" are probably its consequences`)

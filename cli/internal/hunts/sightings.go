@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/kinds"
 	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
@@ -93,7 +94,7 @@ func spellingNote(known Known, ofGroup, seen []sighting) string {
 		}
 	}
 	suspects := slices.DeleteFunc(sortedSet(listed), func(kind string) bool {
-		return kinds.Declared(kind) || slices.ContainsFunc(seen, func(s sighting) bool { return s.Anomaly == kind })
+		return kinds.Declared(kind) || kind == reason.Standstill || slices.ContainsFunc(seen, func(s sighting) bool { return s.Anomaly == kind })
 	})
 	switch len(suspects) {
 	case 0:

@@ -28,7 +28,11 @@ func (r Result) SmallRun(g Group) string {
 
 // BugReport returns the text about g for an issue tracker. It describes the smallest run that shows g, and that
 // open can read. Without such a run, the text has little more than a command. Commands begin with program.
+// The text of a standstill is "", since that proves no defect.
 func (r Result) BugReport(g Group, program string, open func(run string) (*conduct.Outcome, error)) string {
+	if g.Standstill {
+		return ""
+	}
 	find := tracker.Find{Frequency: r.plainFrequency(g), Command: g.Repeat}
 	if strings.Contains(g.Repeat, " replay ") {
 		find.Command = ""

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -137,6 +138,9 @@ func (j *Files) addBugReports(r hunts.Result) {
 		return hunts.OpenRun(run, j.command.Program, j.command.Limits)
 	}
 	for _, g := range r.Groups {
+		if g.Standstill {
+			continue
+		}
 		var notes []string
 		if g.Examination != nil {
 			notes = append(notes, g.Examination.String())
@@ -196,7 +200,7 @@ func caveatCases(r hunts.Result) (cases []report.Case) {
 	return cases
 }
 
-// skipKnown marks the guarantees that known defects broke, since these have not passed.
+// skipKnown marks the guarantees that known defects broke or left undecided, since these have not passed.
 func (j *Files) skipKnown(r hunts.Result) {
 	for _, g := range r.Groups {
 		if !g.Known {
@@ -204,7 +208,7 @@ func (j *Files) skipKnown(r hunts.Result) {
 		}
 		for _, example := range g.Examples() {
 			if o := j.keptRun(r, example.Run); o != nil {
-				j.skipBroken(o, "a known defect breaks it: "+g.Entry)
+				j.skipAffected(o, g.Entry)
 			} else {
 				j.doubt(example.Seed)
 			}
@@ -212,11 +216,16 @@ func (j *Files) skipKnown(r hunts.Result) {
 	}
 }
 
-// skipBroken marks the guarantees that the run o broke as known.
-func (j *Files) skipBroken(o *conduct.Outcome, why string) {
-	for _, broken := range report.Cases(j.job.Class, o.Input(), "") {
-		if i := slices.IndexFunc(j.job.Cases, func(c report.Case) bool { return c.Name == broken.Name }); i >= 0 && broken.Status == report.Broken {
-			j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "known", why
+// skipAffected marks the guarantees that the run o broke or left undecided as known, under the line entry.
+func (j *Files) skipAffected(o *conduct.Outcome, entry string) {
+	for _, ofRun := range report.Cases(j.job.Class, o.Input(), "") {
+		i := slices.IndexFunc(j.job.Cases, func(c report.Case) bool { return c.Name == ofRun.Name })
+		switch {
+		case i < 0:
+		case ofRun.Status == report.Broken:
+			j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "known", "a known defect breaks it: "+entry
+		case ofRun.Type == checker.Unknown.String() && j.job.Cases[i].Status == report.Passed:
+			j.job.Cases[i].Status, j.job.Cases[i].Type, j.job.Cases[i].Why = report.Skipped, "known", "a known defect leaves it undecided: "+entry
 		}
 	}
 }
@@ -231,6 +240,8 @@ func groupCases(r hunts.Result) (cases []report.Case) {
 		c.Text = strings.TrimLeft(fmt.Sprintf("%s\nseed %d\nrepeat: %s\nrun: %s\n", g.Sentence, g.Seed, g.Repeat, g.Run), "\n")
 		if g.Known {
 			c.Status = report.Skipped
+		} else if g.Standstill {
+			c.Status = report.Errored
 		}
 		cases = append(cases, c)
 	}
