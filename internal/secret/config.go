@@ -6,16 +6,27 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 )
 
 // ConfigMax is the size of the largest file that is searched for secrets.
 const ConfigMax = 256 << 10
 
-var configName = regexp.MustCompile(`(?i)^\.?env\b|\.(?:env|conf|cnf|cfg|config|ini|properties|ya?ml|json|toml|hcl|xml|acl|sql|sh)$`)
+var configName = regexp.MustCompile(`(?i)^\.?env\b|^[._]\w+rc$|^cqlshrc$|^userlist\.txt$|\.(?:env|conf|cnf|cfg|config|ini|properties|ya?ml|json|toml|hcl|xml|acl|sql|sh)$`)
 
 // IsConfig reports whether a file of this name is searched for secrets. Source code is not, since it
 // assigns expressions to names such as password.
-func IsConfig(name string) bool { return configName.MatchString(path.Base(name)) }
+func IsConfig(name string) bool { return configName.MatchString(path.Base(name)) || holdsSecrets(name) }
+
+// holdsSecrets reports whether the name of a file marks a secret, as .pgpass, password.txt and server.key do.
+// If the name has an extension, that decides, so that passwords.py does not count.
+func holdsSecrets(name string) bool {
+	base := strings.TrimSuffix(path.Base(name), ".txt")
+	if ext := path.Ext(base); ext != "" && ext != ".key" {
+		base = ext
+	}
+	return IsName(base)
+}
 
 // searched has the result of inConfig for the content of each file, since each report of a run asks for the same files.
 var searched sync.Map
@@ -29,11 +40,21 @@ func inFile(name, content string) []span {
 	if !ok {
 		spans, _ = searched.LoadOrStore(content, inConfig(content))
 	}
-	return spans.([]span)
+	if !holdsSecrets(name) || strings.HasPrefix(content, "#!") || !utf8.ValidString(content) {
+		return spans.([]span)
+	}
+	return slices.Concat(spans.([]span), matchesOf(bareSecret, content))
 }
 
+var (
+	// bareSecret matches a line of a file of secrets that is a single word, or a user and a password.
+	bareSecret = regexp.MustCompile(`(?m)^(?:[\w.@-]+[: ]([^\s:]+)|([^\s#\[]\S*))\r?$`)
+	// loginLine matches a line of PostgreSQL's .pgpass or PgBouncer's list of users, with its password.
+	loginLine = regexp.MustCompile(`^(?:[^\s:#]+:(?:\d+|\*):[^\s:]+:[^\s:]+:([^\r\n]+)|"[^"]+" +"([^"]+)"\s*$)`)
+)
+
 // hints has a part of each name and each phrase that marks a secret. A line without one needs no slow search.
-var hints = strings.Fields("pass pw secret cred token auth cookie salt key identified user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
+var hints = strings.Fields("pass pw secret cred token auth cookie salt key identified bearer login sqlplus user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
 
 func inConfig(content string) (spans []span) {
 	start := 0
@@ -42,6 +63,7 @@ func inConfig(content string) (spans []span) {
 		if slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) {
 			spans = append(spans, shifted(inSetting(line), start)...)
 		}
+		spans = append(spans, shifted(matchesOf(loginLine, line), start)...)
 		start += len(line)
 	}
 	return spans
@@ -59,8 +81,14 @@ func inSetting(line string) []span {
 	spans := inCommand(line)
 	for _, setting := range settings {
 		for _, at := range setting.FindAllStringSubmatchIndex(line, -1) {
-			if IsVariable(line[at[2]:at[3]], unquoted(line[at[4]:at[5]])) {
+			name, value := line[at[2]:at[3]], line[at[4]:at[5]]
+			if IsVariable(name, unquoted(value)) {
 				spans = append(spans, withoutReferences(line, []span{{at[2], at[4], at[5]}}, reference)...)
+			} else if m := userPrefix.FindStringSubmatch(value); m != nil && namesUser(name) {
+				if password := strings.TrimRight(value[len(m[0]):], `"'`); isLogin(m[1], password) {
+					from := at[4] + len(m[0])
+					spans = append(spans, withoutReferences(line, []span{{at[2], from, from + len(password)}}, reference)...)
+				}
 			}
 		}
 	}

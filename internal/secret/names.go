@@ -102,7 +102,7 @@ const valueMin = 6
 // commonWords has the usual placeholders for passwords, and the words that checkers read in errors and records. To mask
 // one of them everywhere would make logs unreadable and reveal the word, and could change a verdict.
 const commonWords = `password passwords secret secrets example changeme default development production testing disabled enabled required
-	string administrator username localhost database cluster primary replica leader follower master server client torture
+	bearer string administrator username localhost database cluster primary replica leader follower master server client torture
 	postgres postgresql mariadb mongodb rabbitmq cassandra elasticsearch clickhouse zookeeper minioadmin keycloak 1234567890
 	timeout mismatch not-leader not sent object-gone key-in-use compacted absent unavailable unsupported
 	connection refused: the node stays down with a damaged file

@@ -16,13 +16,14 @@ var programOptions = []struct{ programs, option string }{
 	{`rabbitmqctl`, `(?:add_user|change_password|authenticate_user)\s+\S+\s+`},
 	{`mongo\w*|cqlsh|sshpass|rabbitmqadmin`, `-p\s*`},
 	{`sqlcmd|mosquitto_\w+`, `-P\s*`},
+	{`sqlplus|sqlldr|rman|(?:exp|imp)dp`, `['"]?(?:userid=)?\w+/`},
 	{`curl`, `-[a-zA-Z]*u\s*['"]?[^\s:]*:`},
 }
 
 var (
 	// urlPassword matches the password of a URL, and that of a data source name of MySQL. A password may contain an unescaped @.
 	// It may also contain a slash, unless the text before that looks like a port.
-	urlPassword = regexp.MustCompile(`://[^\s:/"'\\[]*:(?:((?:[^\s/"'\\]|\\[$!&])+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:tcp|unix)\(`)
+	urlPassword = regexp.MustCompile(`://[^\s:/"'\\[]*:(?:((?:[^\s/"'\\]|\\[$!&])+)|(\d*[^\d\s/"'\\@$?#,][^\s"'\\@]*))@|\b\w+:([^\s/"'\\]+)@(?:(?:tcp[46]?|unix)?\(|/)`)
 	// urlLogin matches a URL whose login is a single word, with its scheme and that word.
 	urlLogin = regexp.MustCompile(`(\w*)://([^\s:/?#@"'\\]+)@`)
 	// tokenScheme matches the schemes in which such a word is a token or a password. In other ones, it is usually a user.
@@ -47,16 +48,13 @@ var (
 		regexp.MustCompile(`\.auth\([^,()]*, *\\?['"]([^'"\\]+)`),                                 // MongoDB
 		regexp.MustCompile(`(?i)<\w*(?:password|secret)>([^<]+)`),
 		regexp.MustCompile(`(?i)\b(?:authorization:(?: *(?:bearer|basic|token))?|x-[\w-]*(?:key|token):) +([^\s'"]+)`),
+		regexp.MustCompile(`(?i)\b(?:bearer|authorization\\?['"]?[=:] *\\?['"]?[a-z-]+)(?: +|%20)(\w[\w.~+/=-]{7,})`),
+		regexp.MustCompile(`\b(?:machine|login) +\S+ +(?:\S+ +)*?password +(\S+)`), // .netrc
 		regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|password) +'([^']+)'`),
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
 	}
-	// shortUser matches the text up to the password in -u NAME:PASSWORD, with the name.
-	shortUser = regexp.MustCompile(`(?:^|\s)-u(?:=| +)['"]?([A-Za-z_][\w.@-]*|\$\w+|\$\{\w+\}):`)
-	// noLogin matches the other values of -u that have a colon: a URL, a socket, a host with its port, and a user with the group nogroup.
-	noLogin = regexp.MustCompile(`^(?:jdbc:|[^:]*:(?:/|\d{1,5}(?:$|[/,])|nogroup$))`)
-	// changesUser matches the text before an option -u that takes USER:GROUP. After any word but an option, the -u
-	// may belong to another program.
-	changesUser = regexp.MustCompile(`\b(?:(?:docker|podman) +(?:run|exec|create)|chpst)(?: +-\S+)* *$`)
+	// schemeOnly matches a header's name and the scheme before its token.
+	schemeOnly = regexp.MustCompile(`^(?i:[\w.-]*authorization[=:] *(?:bearer|basic|token) )$`)
 )
 
 // options match the text up to a password.
@@ -117,7 +115,7 @@ func inHeaders(text string) (spans []span) {
 func inCommand(text string) []span {
 	text = joinedLines(text)
 	c := parse(text)
-	spans := slices.Concat(c.afterNames(), c.afterShortUser(), inHeaders(text))
+	spans := slices.Concat(c.afterNames(), c.afterUsers(), beforeAddresses(text), inHeaders(text))
 	for _, option := range options {
 		for _, at := range option.FindAllStringIndex(text, -1) {
 			spans = append(spans, c.secretAt(at[0], at[1]))
@@ -135,21 +133,8 @@ func inCommand(text string) []span {
 	}
 	return slices.DeleteFunc(slices.Concat(inURLs(text), withoutReferences(text, spans, shellReference)), func(s span) bool {
 		value := text[s.from:s.to]
-		return strings.HasPrefix(value, Mask) || isHarmless(unquoted(value))
+		return strings.HasPrefix(value, Mask) || isHarmless(unquoted(value)) || schemeOnly.MatchString(text[s.context:min(s.to+1, len(text))])
 	})
-}
-
-// afterShortUser returns the passwords in the options -u NAME:PASSWORD of any program.
-func (c command) afterShortUser() (spans []span) {
-	for _, at := range shortUser.FindAllStringSubmatchIndex(c.text, -1) {
-		s := c.secretAt(at[0], at[1])
-		name, rest := c.text[at[2]:at[3]], c.text[s.from:s.to]
-		isGroup := rest == name || changesUser.MatchString(c.text[:at[0]])
-		if !isGroup && !noLogin.MatchString(name+":"+rest) {
-			spans = append(spans, s)
-		}
-	}
-	return spans
 }
 
 // A namedValue is the position of a variable or an option that has a value.
@@ -184,6 +169,9 @@ func inVariable(text string) []span {
 	name, value, _ := strings.Cut(text, "=")
 	if IsVariable(name, value) {
 		return append(inCommand(text), span{0, len(name) + 1, len(text)})
+	}
+	if user, password, _ := strings.Cut(value, ":"); namesUser(name) && userPrefix.FindString(value) == user+":" && isLogin(user, password) {
+		return append(inCommand(text), withoutReferences(text, []span{{0, len(text) - len(password), len(text)}}, shellReference)...)
 	}
 	return inCommand(text)
 }

@@ -45,6 +45,8 @@ func TestCommands(t *testing.T) {
 		`curl -H "Authorization: @@" n1`, "x --password=${PW:-@@}", "x --password ${P:-@@}", "x db://app:${P:-@@}@db", "./client -u bob:@@ -v", `./client -u 'bob:@@' -v`, "x -u=$ME:@@",
 		"docker exec n1 ./client -u bob:@@", "API_TOKEN_STAGING=@@ x", "x --url nats://@@@n1:4222", "x https://@@@n1/repo", `curl -H 'Cookie: session=@@' n1`,
 		`curl -H "Private-Token: @@" n1`, "GET / HTTP/1.1\r\nCookie: id=@@\r\n", "x --login bob:@@",
+		"ETCDCTL_USER=root:@@ etcdctl", "ETCDCTL_USER='root:@@' x", "x --proxy-user bob:@@", "x --username=bob:@@ -v", "x --dsn app:@@@/orders", "x 'app:@@@(db)/orders'",
+		"x app:@@@db:3306/orders", "x app/@@@db:1521/orders", "x --connect=app/@@@//10.0.0.1/orders", "x jdbc:oracle:thin:app/@@@db:1521:orders", "sqlplus -s app/@@ as sysdba",
 	} {
 		byValues := map[string]bool{"Made-up7": true, "pw": false, "postgres": false}
 		if !strings.Contains(form, ":-@@") { // a shell replaces a variable in a default
@@ -291,4 +293,46 @@ func FuzzSet(f *testing.F) {
 			t.Errorf("%s becomes %s", quoted, s.JSON(quoted))
 		}
 	})
+}
+
+// A node may print the source of a secret, or the secret alone.
+func TestLoginsInVariablesAndFiles(t *testing.T) {
+	const value = "Zq7madeup4test"
+	for source, form := range map[string]string{
+		"HEADERS": "authorization=Bearer @@", "OTLP_HEADERS": "a=b,Authorization=Basic%20@@,c=d", "AUTH": "Bearer @@", "ARGS": "-H 'Authorization: ApiKey @@'",
+		"ETCDCTL_USER": "root:@@", "DB": "app/@@@orders", "DSN": "app:@@@/orders",
+		"/root/.pgpass": "# comment\ndb:5432:*:app:@@\n", "/etc/pgpass.conf": "*:*:*:app:@@\r\n", "/root/.netrc": "machine db login app password @@\n",
+		"/etc/userlist.txt": `"app" "@@"`, "/.erlang.cookie": "@@", "/password.txt": "@@\n", "/mosquitto/passwd": "app:@@\n", "/jmxremote.password": "admin @@\n",
+		"/root/.aws/credentials": "[default]\naws_secret_access_key = @@\n", "/.git-credentials": "https://app:@@@git\n", "/.npmrc": "//registry/:_authToken=@@\n",
+		"/etc/a.yaml": "ETCDCTL_USER: 'root:@@'\n", "/etc/b.json": `{"Authorization": "Bearer @@"}`,
+	} {
+		text := strings.Replace(form, "@@", value, 1)
+		from := Sources{Variables: []string{source + "=" + text}}
+		if source[0] == '/' {
+			from = Sources{Files: map[string]string{source: text}}
+		}
+		if s := New(from); strings.Contains(s.Text(text), value) || s.Text("is "+value) != "is "+Mask {
+			t.Errorf("%s with %q has the secrets %q", source, text, s.Values())
+		}
+	}
+	if s := New(Sources{Variables: []string{"ETCDCTL_USER=root:made;up pw"}}); s.Text("made;up pw") != Mask {
+		t.Errorf("a password with special characters gives %q", s.Values())
+	}
+}
+
+func TestLookalikesOfLogins(t *testing.T) {
+	for _, command := range []string{
+		"docker run library/postgres@sha256:0123abcd", "docker run redis:bookworm@sha256:0123abcd", "npx scope/checker@1.2.3", "go run example.test/tools/checker@v1.2.3",
+		"VOTERS=1@kafka1:9093,2@kafka2:9093 x", "x --peers kafka1:9093,2@kafka2:9093", "x redis1:6379@16379", "x --principal kafka/broker1@EXAMPLE.TEST", "x mailto:someone@example.test",
+		"RUN_AS_USER=www-data:www-data x", "DOCKER_USER=1000:1000 x", "LOGIN=https://sso.test/start x", "scp ./build/client someone@host:/usr/bin", "x --user-agent checker:nightly",
+	} {
+		if s := New(Sources{Commands: []string{command}}); s.Command(command) != command {
+			t.Errorf("%s becomes %s", command, s.Command(command))
+		}
+	}
+	for name, content := range map[string]string{"/app/passwords.py": "import_all\n", "/bin/auth": "#!/bin/sh\nrestart\n", "/etc/passwd": "daemon:x:1:1:daemon:/usr/sbin:/bin/false\n"} {
+		if s := New(Sources{Files: map[string]string{name: content}}); s.Text("import_all restart daemon /bin/false") != "import_all restart daemon /bin/false" {
+			t.Errorf("%s has the secrets %q", name, s.Values())
+		}
+	}
 }
