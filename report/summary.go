@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
@@ -80,16 +81,28 @@ func (j Job) failures() (all []Case) {
 }
 
 // markdownEscapes replaces characters that have a meaning in Markdown, HTML or GitHub's
-// extensions, such as @ in mentions. It uses character references, which are always literal
+// extensions. It uses character references, which are always literal
 // text.
 var markdownEscapes = strings.NewReplacer(
 	"&", "&amp;", "<", "&lt;", ">", "&gt;", `\`, "&#92;", "`", "&#96;", "*", "&#42;", "_", "&#95;", "~", "&#126;", "[", "&#91;", "]", "&#93;",
 	"|", "&#124;", "#", "&#35;", "$", "&#36;", "@", "&#64;", "!", "&#33;", "://", "&#58;//", "www.", "www&#46;",
 )
 
-// markdown returns s as a line of Markdown without any markup, shortened to messageMax
+// mention matches a reference to a user, a team or an issue. GitHub looks for these after it has decoded
+// character references, so only a code span keeps it from notifying someone.
+var mention = regexp.MustCompile(`(?:@[\w/-]+|(?:#|(?i:\bGH-))\d+)+`)
+
+// markdown returns s as a line of Markdown without any effect, shortened to messageMax
 // bytes.
-func markdown(s string) string { return markdownEscapes.Replace(line(s)) }
+func markdown(s string) string {
+	var b strings.Builder
+	s, done := line(s), 0
+	for _, at := range mention.FindAllStringIndex(s, -1) {
+		b.WriteString(markdownEscapes.Replace(s[done:at[0]]) + "`" + s[at[0]:at[1]] + "`")
+		done = at[1]
+	}
+	return b.String() + markdownEscapes.Replace(s[done:])
+}
 
 // fenced returns text as a code block.
 func fenced(text string) string { return tracker.Fenced("text", text) }

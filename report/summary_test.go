@@ -35,11 +35,24 @@ func TestSummaryIsInert(t *testing.T) {
 	}
 	ours := strings.NewReplacer("**", "", "|---", "", "### ", "", "| ", "", " |", "")
 	for _, l := range prose {
+		l = strings.ReplaceAll(l, "`@someone`", "")
 		if bad := regexp.MustCompile("[<>`*_$@\\[\\]|]|://|www\\.").FindString(ours.Replace(strings.TrimSuffix(l, "|"))); bad != "" {
 			t.Errorf("%q acts as markup in %q", bad, l)
 		}
 	}
 	if len(prose) < 8 {
 		t.Errorf("got %d lines of prose", len(prose))
+	}
+}
+
+func TestSummaryNotifiesNobody(t *testing.T) {
+	for text, want := range map[string]string{
+		"ask @a-b or @org/team.": "ask `@a-b` or `@org/team`.",
+		"@a@b|#12, gh-3":         "`@a@b`&#124;`#12`, `gh-3`",
+		"`@a` \\@b @ #":          "&#96;`@a`&#96; &#92;`@b` &#64; &#35;",
+	} {
+		if got := string(Summary(Job{Advice: []string{text}})); !strings.Contains(got, "- "+want+"\n") {
+			t.Errorf("no %q in\n%s", want, got)
+		}
 	}
 }
