@@ -17,6 +17,8 @@ import (
 const limits = `
 files
 size of a line, event or JSON document in a history, run or schedule | {histories/store/limits.go RecordDefault bytes} | Refused. '--max-record' raises the limit up to {histories/store/limits.go RecordMax bytes}. 'run.json' may have a quarter of the limit.
+size of the record of a shard | {histories/store/limits.go RecordMax bytes} | 'merge' does not count the shard.
+length of a line in the file of '--known' | {cli/internal/hunts/known.go lineMax bytes} | Refused.
 compression ratio of a file whose content exceeds {histories/store/limits.go unpackAlways bytes} | {histories/store/limits.go RatioDefault} | Refused. '--max-ratio' raises the limit.
 window size of a zstd file | {histories/store/limits.go zstdWindow bytes} | Refused.
 events in a history | 2³¹ − 1 | Refused.

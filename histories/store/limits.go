@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -44,18 +45,27 @@ type LimitError = scan.LimitError
 
 func (l Limits) record() int { return cmp.Or(min(l.Record, RecordMax), RecordDefault) }
 
-// readDocument reads the file called name, if it has at most limit bytes.
+// readDocument reads the file called name, if it has at most limit bytes. It refuses a longer file without reading it.
 func (d Dir) readDocument(name string, limit int) ([]byte, error) {
 	f, err := d.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	if err == nil && len(b) > limit {
-		err = fmt.Errorf("%s: %w", d.Path(name), scan.TooLong("it", limit))
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
 	}
-	return b, err
+	if info.Size() <= int64(limit) {
+		b := bytes.NewBuffer(make([]byte, 0, info.Size()+bytes.MinRead))
+		if _, err := b.ReadFrom(io.LimitReader(f, int64(limit)+1)); err != nil || b.Len() <= limit { // the file may have grown
+			return b.Bytes(), err
+		}
+	}
+	if limit == RecordMax { // no flag raises it
+		return nil, fmt.Errorf("%s: it is longer than %s, which is the most that torture reads", d.Path(name), scan.Megabytes(limit))
+	}
+	return nil, fmt.Errorf("%s: %w", d.Path(name), scan.TooLong("it", limit))
 }
 
 // counter counts the bytes that are read through it.

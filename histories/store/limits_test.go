@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -198,5 +199,22 @@ func TestDeepValues(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "want a") || len(err.Error()) > 3000 {
 			t.Errorf("%s: got %.3000v", what, err)
 		}
+	}
+}
+
+func TestHugeDocumentIsNotRead(t *testing.T) {
+	d := Dir(t.TempDir())
+	if err := errors.Join(d.SaveFile("huge.json", nil), os.Truncate(d.Path("huge.json"), RecordMax+1)); err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	err := d.Load("huge.json", new(any))
+	runtime.ReadMemStats(&after)
+	if err == nil || !strings.HasSuffix(err.Error(), "huge.json: it is longer than 1024 MB, which is the most that torture reads") {
+		t.Errorf("got %v", err)
+	}
+	if used := after.TotalAlloc - before.TotalAlloc; used > RecordMax/2 {
+		t.Errorf("the refusal took %d bytes", used)
 	}
 }

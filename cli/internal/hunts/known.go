@@ -143,7 +143,7 @@ func (k Known) entry(s hunt.Symptom) string {
 	return ""
 }
 
-// Covers reports whether each symptom of the invalid seed s is known.
+// Covers reports whether s has symptoms, and each of them is known.
 func (k Known) Covers(s hunt.Seed) bool {
 	return len(s.Symptoms) > 0 && !slices.ContainsFunc(k.attribute(s.Symptoms), func(s hunt.Symptom) bool { return k.entry(s) == "" })
 }
@@ -238,10 +238,14 @@ func ReadKnown(path string) (Known, error) {
 	return readKnown(path, f)
 }
 
+// lineMax is the size in bytes of the longest line of a file.
+const lineMax = 64 << 10
+
 func readKnown(name string, r io.Reader) (Known, error) {
 	known := Known{}
 	var errs []error
 	lines := bufio.NewScanner(transform.NewReader(r, unicode.BOMOverride(transform.Nop)))
+	lines.Buffer(nil, lineMax)
 	n := 0
 	for lines.Scan() {
 		for line := range strings.SplitSeq(lines.Text(), "\r") { // old Macs end a line with it
@@ -257,7 +261,9 @@ func readKnown(name string, r io.Reader) (Known, error) {
 			known = append(known, e)
 		}
 	}
-	if err := lines.Err(); err != nil {
+	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
+		errs = append(errs, fmt.Errorf("%s:%d: the line is longer than %d KiB: put each find on a line of its own, and shorten its text", name, n+1, lineMax>>10))
+	} else if err != nil {
 		errs = append(errs, fmt.Errorf("%s:%d: %w", name, n+1, err))
 	}
 	return known, errors.Join(errs...)

@@ -125,3 +125,10 @@ func TestTextOfASentence(t *testing.T) {
 		t.Error("the sentence of one panic covers others")
 	}
 }
+
+func TestOverlongLineOfKnown(t *testing.T) {
+	_, err := readKnown("known", strings.NewReader("lost\nlost: "+strings.Repeat("x", lineMax)))
+	if err == nil || !strings.HasPrefix(err.Error(), "known:2: the line is longer than 64 KiB: ") {
+		t.Errorf("got %.200v", err)
+	}
+}
