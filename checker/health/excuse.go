@@ -12,7 +12,7 @@ import (
 // LateFor reports whether late nodes can be the cause of a, an anomaly in h of a kind that reports
 // slow nodes. They can only if the machine was overloaded, or the harness stood still, at the time
 // of the anomaly. They never explain an anomaly for which h shows another cause. Examples are a fault that
-// the engine refused, one that another fault blocked, and one under which no operation succeeded at all.
+// the engine refused, one that another fault blocked, one under which no operation succeeded at all, and a crash loop.
 // Each call takes time in proportion to the length of h.
 func LateFor(h histories.History, a checker.Anomaly) bool {
 	return overload.Explains(h, timeline.Of(h), a.Kind, a.Ops)

@@ -20,7 +20,7 @@ func TestLateFor(t *testing.T) {
 		return []histories.Op{op, done}
 	}
 	fault := func(f string, verified bool) []histories.Op {
-		value := json.RawMessage(fmt.Sprintf(`{"id":"f","kind":"pause","verified":%v}`, verified))
+		value := json.RawMessage(fmt.Sprintf(`{"id":"f","kind":"pause","targets":["n1"],"verified":%v}`, verified))
 		return call(histories.Op{Process: histories.Named("nemesis/pause"), F: f, Value: value}, histories.OK)
 	}
 	read := call(histories.Op{F: "read"}, histories.OK)
@@ -40,6 +40,15 @@ func TestLateFor(t *testing.T) {
 		}
 	}
 	pause := slices.Repeat(read, 10) // 20 seconds
+	crash := func(node, kind string) []histories.Op {
+		return []histories.Op{{Process: histories.Named(node), Type: histories.Info, F: histories.CrashRecord, Value: histories.Encode(histories.Crash{Kind: kind})}}
+	}
+	// exits returns n exits of n1, each of which follows a restart and the ops of life.
+	exits := func(n int, kind string, life []histories.Op) []histories.Op {
+		restart := []histories.Op{{Process: histories.Named("n1"), Type: histories.Info, F: histories.RestartRecord}}
+		return slices.Repeat(slices.Concat(restart, life, crash("n1", kind)), n)
+	}
+	loop := exits(5, histories.CrashSupervised, nil)
 	for name, c := range map[string]struct {
 		ops  [][]histories.Op
 		kind string
@@ -64,6 +73,17 @@ func TestLateFor(t *testing.T) {
 		"a backlog of the overload":      {[][]histories.Op{overload, pause}, "no-recovery", []int{5, 20}, true},
 		"still missing under load":       {[][]histories.Op{pause, overload}, "no-progress", []int{2}, true},
 		"over before the overload":       {[][]histories.Op{pause, overload}, "unavailable", []int{2, 4}, false},
+		"a crash loop":                   {[][]histories.Op{overload, read, loop}, "no-recovery", []int{1}, false},
+		"a few exits":                    {[][]histories.Op{overload, read, exits(4, histories.CrashSupervised, nil)}, "no-recovery", []int{1}, true},
+		"exits after long lives":         {[][]histories.Op{overload, read, exits(5, histories.CrashSupervised, pause)}, "no-recovery", []int{1}, true},
+		"many kills":                     {[][]histories.Op{overload, read, exits(5, "kill", nil)}, "no-recovery", []int{1}, true},
+		"a crash loop long before":       {[][]histories.Op{loop, pause, pause, overload, read}, "no-recovery", []int{51}, true},
+		"a delay beside a crash loop":    {[][]histories.Op{loop, overload, read}, "late-answer", []int{11}, true},
+		"too little in a crash loop":     {[][]histories.Op{overload, loop}, "few-operations", nil, false},
+		"uncured after an exit":          {[][]histories.Op{inject, uncured[:1], overload, crash("n1", "exit 2"), uncured[1:]}, "fault-not-cured:pause", nil, false},
+		"uncured in a crash loop":        {[][]histories.Op{inject, uncured[:1], overload, loop, uncured[1:]}, "fault-not-cured:pause", nil, false},
+		"uncured beside an exit":         {[][]histories.Op{inject, uncured[:1], overload, crash("n2", "exit 2"), uncured[1:]}, "fault-not-cured:pause", nil, true},
+		"unseen after an exit":           {[][]histories.Op{crash("n1", "exit 2"), unseen, overload, cure}, "fault-not-verified:pause", nil, false},
 		"long after the overload":        {[][]histories.Op{overload, pause}, "no-recovery", []int{15, 20}, false},
 	} {
 		if got := LateFor(inTurn(t, slices.Concat(c.ops...)...), checker.Anomaly{Kind: c.kind, Ops: c.at}); got != c.want {

@@ -18,10 +18,13 @@ const margin = 10 * time.Second
 
 // passing are the kinds of anomalies that are over with their last op. Other kinds may cite only the
 // start of something that is still missing at the end of the run.
-var passing = []string{"unavailable", "late-answer", "delay-too-long", "AC4-needless-abort"}
+var passing = append([]string{"unavailable", "AC4-needless-abort"}, delays...)
+
+// delays are the kinds of anomalies for which IsDelay is true.
+var delays = []string{"late-answer", "delay-too-long"}
 
 // Explains reports whether late nodes can be the cause of an anomaly in h, whose timeline is t. The kind of
-// the anomaly must be one that reports slow nodes.
+// the anomaly must be one that reports slow nodes. They explain nothing that ends while a node is in a crash loop.
 func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int) bool {
 	family, name, _ := strings.Cut(kind, ":")
 	switch {
@@ -29,7 +32,9 @@ func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int)
 		return false
 	case family == "fault-not-verified", family == "fault-not-cured":
 		attempts := Attempts(h, t, kind)
-		return len(attempts) > 0 && !slices.ContainsFunc(attempts, func(a Attempt) bool { return a.Refused || a.Obstacles != nil || !a.late })
+		return len(attempts) > 0 && !slices.ContainsFunc(attempts, func(a Attempt) bool { return a.Refused || a.Obstacles != nil || a.exited || !a.late })
+	case !IsDelay(kind) && len(looping(t, endOf(ops), until(family, ops))) > 0:
+		return false
 	case family == "few-operations" && name != "":
 		return slices.ContainsFunc(t.Faults.OfKind(name), func(f timeline.Fault) bool {
 			return f.Verified && t.LateBetween(f.InForce, f.Cure, 0) &&
@@ -47,6 +52,26 @@ func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int)
 		return t.LateBetween(slices.Min(ops), slices.Max(ops), margin)
 	}
 	return t.LateBetween(slices.Min(ops), -1, margin)
+}
+
+// IsDelay reports whether an anomaly of this kind is nothing but a measured delay. Exits and prompt errors then
+// say nothing about its cause.
+func IsDelay(kind string) bool { return slices.Contains(delays, kind) }
+
+// endOf returns the last of the ops of an anomaly. One without ops is about the whole history.
+func endOf(ops []int) int {
+	if len(ops) == 0 {
+		return histories.Never
+	}
+	return slices.Max(ops)
+}
+
+// until returns the op up to which an anomaly may have lasted.
+func until(family string, ops []int) int {
+	if slices.Contains(passing, family) {
+		return endOf(ops)
+	}
+	return histories.Never
 }
 
 // first returns the first op of a client between from and to that fits, or -1. A negative to stands for
@@ -71,7 +96,8 @@ type Attempt struct {
 	Error  string
 	Checks []Check
 
-	late bool
+	late   bool
+	exited bool // a victim that failed its check had ended by itself
 }
 
 // A Check is an observation at a victim of a fault, as in nemesis.Check.
@@ -117,6 +143,10 @@ func attempt(h histories.History, t *timeline.Timeline, f timeline.Fault, began,
 	}
 	unseen := slices.ContainsFunc(e.Checks, func(c Check) bool { return !c.OK })
 	a.Refused = a.Error != "" && !e.TimedOut && !unseen && e.Holders == nil
+	a.exited = slices.ContainsFunc(f.Targets, func(node string) bool {
+		failed := !unseen || slices.ContainsFunc(e.Checks, func(c Check) bool { return !c.OK && c.Node == node })
+		return failed && exited(t, node, done)
+	})
 	for _, other := range t.Faults {
 		hides := len(e.Checks) == 0 && slices.Contains(e.Holders, other.ID)
 		blocks := f.Traits().Admin && (other.Traits().Disables() || other.Traits().Degrades) && other.Possibly.Overlaps(began, done)

@@ -72,14 +72,15 @@ func (e *evidence) lacksTime(a anomaly, _ bool) bool {
 // overloaded reports whether overload explains a. After an overload, a node gets its time to recover once
 // more, and must then fail for as long.
 func (e *evidence) overloaded(a anomaly, _ bool) bool {
+	ops := a.Ops
 	if ofOneNode(a) {
 		first, last := slices.Min(a.Ops), slices.Max(a.Ops)
 		for first < last && e.h.Time(first+1).Add(e.Outlast) <= e.h.Time(last) {
 			first++
 		}
-		a.Ops = []int{first, last}
+		ops = []int{first, last}
 	}
-	return overload.Explains(e.h, e.timeline(), a.Kind, a.Ops)
+	return overload.Explains(e.h, e.timeline(), a.Kind, ops) && !e.failedPromptly(a)
 }
 
 // ofOneNode reports whether a says that a single node has not recovered.

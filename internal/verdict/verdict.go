@@ -108,6 +108,9 @@ type evidence struct {
 	r checker.Result
 
 	cached *timeline.Timeline
+	// These are nil until the rule overload needs them.
+	requests []request
+	streaks  map[scope][]streak
 }
 
 // timeline returns the timeline of the history, which most verdicts do not need.
