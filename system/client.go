@@ -129,6 +129,8 @@ type Request struct {
 	// Results are examples of the result, at least one of each possible JSON type. If there
 	// are none, the operation has no result.
 	Results []json.RawMessage `json:"results,omitempty"`
+	// OptionalResult means that a client may return any result, although Results is empty. The history then has that result.
+	OptionalResult bool `json:"optional-result,omitempty"`
 	// Validate returns an error if a result has the JSON type of an example, but does not answer the
 	// request's argument. For example, it may lack a member. The client program is then broken.
 	// nil: the type suffices.

@@ -160,7 +160,7 @@ func counters() Workload {
 	return Workload{
 		Name: "counter", Doc: "adds to a few counters, and reads them",
 		Requests: []system.Request{
-			{F: "add", Doc: "adds the value to the counter, which begins at 0", Key: key, Value: json.RawMessage(`3`)},
+			{F: "add", Doc: "adds the value to the counter, which begins at 0; may return the total", Key: key, Value: json.RawMessage(`3`), OptionalResult: true},
 			{F: "read", Doc: "returns the value of the counter; null counts as 0", Key: key, Results: examples(`7`, `null`), Validate: func(_, result json.RawMessage) error {
 				if jsontext.Null(result) {
 					return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
+	"github.com/torture-harness/torture/checker/internal/totals"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -17,6 +18,9 @@ import (
 
 // Counter returns the model of a number, initially 0: add(n) and read() → n. It has 64
 // bits and wraps around on overflow. A read of null counts as 0.
+//
+// An add may complete with the total after it or before it, alone or as [n, total]. The
+// verdict is Unknown if the meaning of these results is in doubt.
 func Counter() Model[int64, ObjectCall] { return counterFrom(0) }
 
 func declareCounter() NamedModel {
@@ -74,10 +78,11 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 		},
 		Step: func(n int64, c ObjectCall) (int64, bool) {
 			if c.f == "add" {
-				return n + c.number, true
+				return n + c.number, c.meaning == 0 || c.meaning.Allows(n, c.number, c.total)
 			}
 			return n, n == c.number
 		},
+		readings: readTotals,
 		queries:  spread.Reads("read"),
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
@@ -106,9 +111,38 @@ func counterFrom(init int64) Model[int64, ObjectCall] {
 			if c.f == "read" {
 				return 0, c.number, true
 			}
-			return c.number, 0, false
+			if c.meaning == totals.After {
+				return c.number, c.total - c.number, true
+			}
+			return c.number, c.total, c.meaning == totals.Before
 		}}.outOfRange,
 	}
+}
+
+// readTotals returns the readings of the counter m: one for each meaning that the results of the adds in h may have.
+func readTotals(m Model[int64, ObjectCall], h histories.History) (all []Model[int64, ObjectCall]) {
+	if m.Part != nil { // the bounds of totals are those of keys
+		return append(all, m)
+	}
+	results := totals.Read(h, func(int) int64 { return m.Init })
+	under := func(meaning totals.Meaning) Model[int64, ObjectCall] {
+		reading := m
+		reading.note = func(f *checker.Findings) { results.Note(f, meaning == totals.Either) }
+		reading.Decode = func(c histories.Call) (ObjectCall, error) {
+			o, err := m.Decode(c)
+			if total, ok := totals.Number(o.number, c.Complete.Value); ok && o.f == "add" && c.Complete.Type == histories.OK {
+				o.total, o.meaning = total, meaning
+			}
+			return o, err
+		}
+		return reading
+	}
+	for _, meaning := range []totals.Meaning{totals.After, totals.Before} {
+		if results.Meaning == totals.Either && results.AllFit(meaning) {
+			all = append(all, under(meaning))
+		}
+	}
+	return append(all, under(results.Meaning))
 }
 
 // zeroIfNull returns the number that a counter answered. Many stores create a counter with its
@@ -120,7 +154,7 @@ func zeroIfNull(result string) string {
 	return result
 }
 
-// decideCounter decides a counter in O(n log n) time if each add is of 1. With other amounts
+// decideCounter decides a counter in O(n log n) time if each add is of 1, and returns no total. With other amounts
 // the problem contains subset sum.
 func decideCounter(part []span[ObjectCall], init int64) (d decision, fits bool) {
 	g := gauge{top: math.MaxInt64, moves: make([]gaugeCall, len(part))}
@@ -128,7 +162,7 @@ func decideCounter(part []span[ObjectCall], init int64) (d decision, fits bool) 
 		switch s := &part[i]; {
 		case s.call.f == "read":
 			g.moves[i] = gaugeCall{begin: s.begin, end: s.end, observes: true, level: s.call.number - init}
-		case s.call.number == 1:
+		case s.call.number == 1 && s.call.meaning == 0:
 			g.moves[i] = gaugeCall{begin: s.begin, end: s.end, by: +1}
 		default:
 			return d, false

@@ -61,6 +61,21 @@ func (o Options) budget(n int) int {
 // the model has a polynomial algorithm for the calls, that decides. Otherwise a search
 // decides, within the budget of o.
 func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker {
+	if m.readings == nil {
+		return linearizable(m, o)
+	}
+	return checker.Func(func(ctx context.Context, h histories.History) (r checker.Result) {
+		for _, reading := range m.readings(m, h) {
+			if r = linearizable(reading, o).Check(ctx, h); r.Verdict != checker.Invalid {
+				break
+			}
+		}
+		return r
+	})
+}
+
+// linearizable is Linearizable without the readings of m.
+func linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		m := m.bind(ctx)
 		f := checker.Find(declareLinearizable())
@@ -116,6 +131,9 @@ func Linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		m.queries.Weigh(f, h)
 		if m.stalled != nil {
 			f.Vacuous(m.stalled(h))
+		}
+		if m.note != nil {
+			m.note(f)
 		}
 		for kind, n := range truncated {
 			f.Omit(kind, n)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/fact"
@@ -64,6 +65,13 @@ type Model[S comparable, C any] struct {
 	// stalled returns the reason for a vacuous verdict if the store has stopped working in a way
 	// that the model allows, and else "". It may be nil.
 	stalled func(histories.History) string
+
+	// readings returns the models for a history whose results can be read in several ways. The first one under
+	// which the history is not invalid gives the result, or else the last one. It may be nil.
+	readings func(m Model[S, C], h histories.History) []Model[S, C]
+
+	// note tells the findings how the model reads the results. It may be nil.
+	note func(*checker.Findings)
 
 	// withInit returns the model with another initial state, given as JSON.
 	withInit func(init json.RawMessage) (Model[S, C], error)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/option"
+	"github.com/torture-harness/torture/checker/internal/totals"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
@@ -20,6 +21,8 @@ type ObjectCall struct {
 	arg     string            // value of the invocation
 	result  string            // value of the completion
 	number  int64             // arg or result of a counter, as a number
+	total   int64             // result of the add of a counter, if meaning is not 0
+	meaning totals.Meaning    // of total
 	unknown bool              // the outcome is unknown, so there is no result
 	process histories.Process // caller; set only for locks that have an owner
 }
@@ -33,6 +36,9 @@ func (c ObjectCall) String() string {
 	}
 	if !c.unknown && (takes || c.f == "fetch-and-add" || c.f == "append") {
 		s += " → " + c.result
+	}
+	if c.meaning != 0 {
+		s += fmt.Sprint(" → ", c.total)
 	}
 	return s
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/spread"
+	"github.com/torture-harness/torture/checker/internal/totals"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
@@ -35,9 +36,13 @@ type CounterOptions struct {
 // create a counter with its first add. The checker computes the least and the greatest value
 // that a counter can have during each read. It reports
 //
-//	out-of-bounds  a read of a number outside these bounds
-//	not-a-sum      a read of the final phase is within them, but not the sum of the adds that
-//	               succeeded before it and some of the others
+//	out-of-bounds     a read of a number outside these bounds
+//	not-a-sum         a read of the final phase is within them, but not the sum of the adds that
+//	                  succeeded before it and some of the others
+//	impossible-total  an add returned a total outside the bounds
+//
+// An add may complete with the total after it or before it, alone or as [n, total]. Such totals
+// are judged unless reads may lack adds. The verdict is Unknown if their meaning is in doubt.
 //
 // An add may take effect from its begin on. It must have taken effect when it has
 // succeeded, and never does if it failed.
@@ -109,6 +114,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 			}
 		}
 		all.finish()
+		all.judgeTotals()
 		if len(others) > 0 {
 			f.Skipped("operations other than add and read: " + strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 		}
@@ -186,6 +192,41 @@ func (s *counters) finish() {
 	}
 	s.Looked("whether each final read is a possible sum of the adds")
 	s.Skipped(subset + ", before the final reads")
+}
+
+// judgeTotals reports the adds whose results are out of bounds.
+func (s *counters) judgeTotals() {
+	results := totals.Read(s.h, s.initOf)
+	if s.late && results.Exist() {
+		s.Skipped("the results of adds, which may lack other adds (--option strict=true checks them)")
+		return
+	}
+	results.Note(s.Findings.Findings, results.Meaning == totals.Either && !results.AllFit(totals.After) && !results.AllFit(totals.Before))
+	if results.Meaning == 0 {
+		return
+	}
+	s.Skipped("whether concurrent adds return totals that fit one order (the checker linearizable checks that)")
+	for _, a := range results.Adds {
+		if !a.Fits(results.Meaning) {
+			s.Key = display.Name(string(s.h.Key(s.h.Pair(a.End))))
+			s.Reportf("impossible-total", []int{a.End}, nil, "op %d added %d and returned %d, but the counter was %s before this add, and %s after it%s",
+				a.End, a.Amount, a.Number, between(a.Least, a.Most), between(a.Least+a.Amount, a.Most+a.Amount), usualTotal[results.Meaning])
+		}
+	}
+}
+
+// usualTotal has the clause that says why only one total is right.
+var usualTotal = map[totals.Meaning]string{
+	totals.After:  ". The other adds return the total after them",
+	totals.Before: ". The other adds return the total before them",
+}
+
+// between returns the text of a range of numbers.
+func between(least, most int64) string {
+	if least == most {
+		return fmt.Sprint(least)
+	}
+	return fmt.Sprintf("between %d and %d", least, most)
 }
 
 // counter has a lower and an upper bound of a counter's value. The type bound can only

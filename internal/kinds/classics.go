@@ -31,6 +31,7 @@ var revivedElement = revived.note("An element is there, although all its adds fa
 var counter = []Kind{
 	kind("out-of-bounds", "a counter must include every acknowledged add, and no add that failed").note("A read is less or greater than the adds allow."),
 	kind("not-a-sum", "a final read of a counter must be the sum of all acknowledged adds and some of unknown outcome"),
+	kind("impossible-total", "the total that an add returns must include every acknowledged add, and no add that failed"),
 }
 
 var queue = []Kind{

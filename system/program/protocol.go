@@ -100,7 +100,7 @@ func object(line []byte) (members map[string]json.RawMessage, err error) {
 	return members, nil
 }
 
-// parse returns the answer in line to op, a request r. It has a Value only if r has a result. The text of an
+// parse returns the answer in line to op, a request r. It has a Value only if r has a result, which may be optional. The text of an
 // error continues a sentence about the program.
 func parse(line []byte, op histories.Op, r system.Request) (a answer, err error) {
 	members, err := object(line)
@@ -115,6 +115,9 @@ func parse(line []byte, op histories.Op, r system.Request) (a answer, err error)
 	}
 	if err := a.contradiction(members, op, r); err != nil {
 		return a, err
+	}
+	if a.Type == "ok" && r.OptionalResult && string(members["value"]) != "null" {
+		a.Value = members["value"]
 	}
 	if a.Type != "ok" || len(r.Results) == 0 {
 		return a, nil

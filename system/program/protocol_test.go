@@ -25,12 +25,17 @@ func TestAnswers(t *testing.T) {
 	txn := returning("txn", `[["append",1,7],["r",1,[4,7]],["r",2,[]]]`)
 	balances := returning("read", `{"0":-5,"1":5}`)
 	cas := system.Request{F: "cas", Refusals: []system.NoEffect{system.Mismatch}}
+	add := system.Request{F: "add", OptionalResult: true}
 	ok := func(value string) string { return `{"type":"ok","value":` + value + `}` }
 	for _, c := range []struct {
 		request    system.Request
 		line, want string
 	}{
 		{write, ok(`"OK"`), "ok 5 "},
+		{add, ok(`12`), "ok 12 "},
+		{add, ok(`null`), "ok 5 "},
+		{add, `{"type":"ok"}`, "ok 5 "},
+		{add, `{"type":"info","value":12,"error":"timeout"}`, "info 5 timeout"},
 		{write, "\ufeff" + `{"type":"ok","more":1}`, "ok 5 "},
 		{read, `{"type":"fail","error":"not-leader"}`, "fail 5 not-leader"},
 		{read, `{"type":"fail","error":null}`, "fail 5 no reason given"},
