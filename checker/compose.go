@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // All returns a checker that runs every part and combines their Results. The verdict is
@@ -50,12 +51,13 @@ func (r *Result) conclude() {
 	if len(r.Parts) == 0 {
 		r.Verdict, r.Why = Vacuous, "there is nothing to check"
 	}
-	for _, part := range r.Parts {
+	parts := slices.DeleteFunc(slices.Clone(r.Parts), func(part Result) bool { return reason.ShareOf(part.Stats) != "" })
+	for _, part := range parts {
 		r.Verdict = Worse(r.Verdict, part.Verdict)
 	}
 	if r.Verdict == Valid {
 		var doubts []string
-		for _, part := range r.Parts {
+		for _, part := range parts {
 			doubts = union(doubts, nonEmpty(part.Unproven))
 		}
 		r.Unproven = strings.Join(doubts, "; ")
@@ -64,7 +66,7 @@ func (r *Result) conclude() {
 		return
 	}
 	reasons := r.reasons()
-	for _, part := range r.Parts {
+	for _, part := range parts {
 		if part.Verdict == r.Verdict && part.Why != "" {
 			own := slices.Clone(part.reasons())
 			own[0].Why = part.Checker + ": " + own[0].Why

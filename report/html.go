@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	grounds "github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/tracker"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
@@ -134,6 +135,9 @@ type partView struct {
 
 func parts(r checker.Result) (views []partView) {
 	for _, p := range r.Parts {
+		if grounds.ShareOf(p.Stats) != "" {
+			continue
+		}
 		v := partView{Result: p}
 		for _, a := range r.Anomalies {
 			if a.Part == p.Checker || strings.HasPrefix(a.Part, p.Checker+"/") {

@@ -44,6 +44,7 @@ func (tr *Trial) recoveryOptions() recovery.Options {
 	}
 	o.Patience, o.UnderLoad, o.MinOps, o.Rate = tr.finalPatience(), tr.underLoad(), tr.minOps(), tr.Manifest.Rate
 	o.ReadOnly, o.Undeclared, o.External = gen.ReadOnly, tr.ownWorkload(), tr.Place.External
+	o.WordedErrors = recovery.HasWordedErrors(tr.Manifest.DiskVersion)
 	o.Declares = func(f, err string) bool {
 		declares := func(r system.Request) bool { return r.F == f && slices.Contains(r.Refusals, system.NoEffect(err)) }
 		return slices.ContainsFunc(tr.Workload.Requests, declares) || slices.Contains(tr.Target.Answers, err) || o.Undeclared && err == string(system.Mismatch)

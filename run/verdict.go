@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/recovery"
 	"github.com/torture-harness/torture/internal/registers"
 	"github.com/torture-harness/torture/internal/verdict"
 	"github.com/torture-harness/torture/system"
@@ -22,6 +23,9 @@ func (tr *Trial) judge(c checker.Checker, withHealth bool) verdict.Judge {
 		RoundTrips:  (2 * tr.roundTrip()).Round(time.Millisecond), NodeTimeout: m.Timeout,
 		FinalTimeout: tr.finalPatience(), Outlast: max(silentMin, 2*m.Recovery),
 	}}
+	if withHealth && tr.System != nil {
+		j.Share = recovery.Service(tr.recoveryOptions())
+	}
 	if tr.Target.Patience != nil {
 		j.NodeTimeout = tr.Target.Patience(tr.params.Options)
 	}

@@ -38,18 +38,15 @@ func Declaration() checker.Declaration {
 // follow all faults. health.Recovery describes how it judges these.
 func Checker(o Options) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		j := judge{Findings: checker.Find(Declaration()), Options: o, h: h, line: timeline.Of(h)}
+		j, ended := newJudge(Declaration(), o, h)
 		if o.External {
 			j.Skipped("faults, crashes and logs of nodes that torture did not start")
 		}
-		// The other nodes must also answer without those that a fault has removed from their group.
-		healed, ok := j.line.Healed("membership")
-		if final := checker.EndingOf(h).From; !ok || final == h.Len() || healed > final {
+		if !ended {
 			j.Skipped("recovery of nodes: the run does not end with final operations (such as final reads) on a fault-free cluster")
 			j.judgeUpgraded()
 			return j.Result()
 		}
-		j.healed = healed
 		j.judgeNodes()
 		if o.Patience > 0 {
 			j.judgeService()
@@ -69,6 +66,15 @@ type judge struct {
 	h      histories.History
 	line   *timeline.Timeline
 	healed int // index of the op by which all faults had ended; -1: there was none
+}
+
+// newJudge returns the judge of h for the checker d. ended is true if h ends with final operations that follow all faults.
+func newJudge(d checker.Declaration, o Options, h histories.History) (j judge, ended bool) {
+	j = judge{Findings: checker.Find(d), Options: o, h: h, line: timeline.Of(h)}
+	// The other nodes must also answer without those that a fault has removed from their group.
+	j.healed, ended = j.line.Healed("membership")
+	final := checker.EndingOf(h).From
+	return j, ended && final < h.Len() && j.healed <= final
 }
 
 // judgeService judges whether a real system as a whole serves again.
@@ -192,8 +198,9 @@ func (j judge) report(p *Probe, l loss) {
 		j.Undecided(reason.Independent(j.Stats, what+`. Either the system or the client program hangs: make the program give up after the request's "timeout", and answer info`))
 	case most(p.refused):
 		j.Undecided(reason.Independent(j.Stats, what+". The workload declares that error as a right answer, but such requests have succeeded earlier"))
-	case j.Undeclared && most(func(c call) bool { return c.outcome == histories.Fail && !c.redirected() }):
-		j.Undecided(reason.Independent(j.Stats, what+". Either the system has not recovered, or that error is a right answer: then make the client answer ok with a value"))
+	case j.Undeclared && most(func(c call) bool { return j.mayBeAnswer(c, l.starved) }):
+		j.Undecided(reason.Independent(j.Stats, what+". Either the system has not recovered, or that error is a right answer. For a verdict, "+
+			"make the client answer info if the error means that the system cannot serve, and ok with a value if it is a right answer"))
 	default:
 		if !l.starved {
 			j.With(fact.PartlyServed.Holds())

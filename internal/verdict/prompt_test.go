@@ -107,7 +107,7 @@ func TestOverloadExcusesNoLastingPromptErrors(t *testing.T) {
 func TestOverloadExcusesNoOperationThatAlwaysFailedPromptly(t *testing.T) {
 	for took, want := range map[time.Duration]bool{40 * time.Millisecond: false, 900 * time.Millisecond: true} {
 		h := writesUnderOverload(t, 10, func(string, int) reply { return reply{"HTTP 500", took} })
-		judge := Judge{health.Stats(health.StatsOptions{}), Circumstances{RealTime: true}}
+		judge := Judge{Checker: health.Stats(health.StatsOptions{}), Circumstances: Circumstances{RealTime: true}}
 		if r := judge.Check(t.Context(), h); slices.Contains(r.ExcusedKinds, "never-ok:write") != want {
 			t.Errorf("errors after %v: the excused kinds are %q", took, r.ExcusedKinds)
 		}
