@@ -124,7 +124,9 @@ func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits)
 		o.Known = h.Len()
 	}
 	// Checkers ask whether the history was cut short. Open takes a run without a result for killed.
-	h = h.WithCompleteness(histories.Completeness(o.State))
+	if !o.endedByShrinking() {
+		h = h.WithCompleteness(histories.Completeness(o.State))
+	}
 	judge := tr.Checker(nodeLogs(o.Run, tr, h)).(verdict.Judge)
 	judge.Cut, judge.BrokenClient = o.Cut(), o.Culprit == clientCulprit
 	o.Result = judge.Check(ctx, h)
@@ -177,8 +179,17 @@ func (o *Outcome) Input() report.Input {
 	return in
 }
 
-// Cut returns a sentence about why the run was cut short, or "" if it is complete.
+// endedByShrinking reports whether o is a replay that shrinking has ended once it had shown its anomaly.
+// Nobody has interrupted such a run, so its state is complete, but its history is not.
+func (o *Outcome) endedByShrinking() bool {
+	return o.State == store.Complete && o.History.Completeness() == histories.Completeness(store.Interrupted)
+}
+
+// Cut returns a sentence about why the run was cut short, or "" if it has reached the end of its final operations.
 func (o *Outcome) Cut() string {
+	if o.endedByShrinking() {
+		return "shrinking ended this replay once it had shown the anomaly; only the history until then is judged"
+	}
 	var s string
 	switch o.State {
 	case store.Interrupted:

@@ -57,7 +57,7 @@ func (o *Outcome) withJudge(tr *run.Trial, judge *system.Program) *run.Trial {
 // ask returns the result of a judge program, whose failure goes to o.misjudged. A program judges only a
 // complete run, since it could take missing final operations for a loss.
 func (o *Outcome) ask(ctx context.Context, judge system.Program, h histories.History) (r checker.Result) {
-	if o.State != store.Complete {
+	if o.Cut() != "" {
 		return checker.Result{Checker: kinds.Judge, Why: "the program judges only complete runs"}
 	}
 	if r, o.misjudged = ownwork.Judge(ctx, judge, h, store.Dir(o.Run)); o.misjudged != nil {

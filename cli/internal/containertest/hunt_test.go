@@ -211,8 +211,8 @@ func (s strangers) examination(t *testing.T) {
 		"--time-limit", "6s", "--interval", "1s", "--timeout", "300ms", "--recovery", "500ms", "--summary", summary)
 	d.Want(t, clitest.ExitInvalid, `replaying and shrinking the find "unplanned-crash`)
 	e := r.Groups[0].Examination
-	if e == nil || r.Shrunk == nil || e.Run != r.Shrunk.Run || e.Control.Failed > 0 {
-		t.Fatalf("want a shrunk run, and no failure without faults: %s", d)
+	if e == nil || r.Shrunk == nil || e.Run != r.Shrunk.Run || r.Shrunk.State != store.Complete || e.Control.Failed > 0 {
+		t.Fatalf("want a complete shrunk run, and no failure without faults: %s", d)
 	}
 	if !slices.ContainsFunc(e.Faults, func(f string) bool { return strings.HasPrefix(f, "kill of n") }) {
 		t.Errorf("the faults %q lack the crash", e.Faults)

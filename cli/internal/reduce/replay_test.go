@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,6 +54,45 @@ func TestAReplayStaysIfItsClusterIsNotRemoved(t *testing.T) {
 		r.clean()
 		if kept, _ := filepath.Glob(filepath.Join(r.scratch, "*", "run-1")); err != nil || o != (Outcome{Valid: true}) || len(kept) != want {
 			t.Errorf("after the error %v of the removal: %+v, %v, with the runs %q", closed, o, err, kept)
+		}
+	}
+}
+
+// A shrunk run is interrupted only if the user has ended the search. Checkers know in both cases that its end is missing.
+func TestACutReplayIsKeptAsComplete(t *testing.T) {
+	total, _ := all.Targets().Named("total")
+	for interrupted, want := range map[bool]store.State{false: store.Complete, true: store.Interrupted} {
+		ctx, cut := context.WithCancel(t.Context())
+		defer cut()
+		c := &conduct.Conductor{Targets: all.Targets(), Store: t.TempDir()}
+		c.Watch = func(*run.Trial) (func(histories.Op), func()) {
+			return func(op histories.Op) {
+				if op.Index == 1000 {
+					cut()
+				}
+			}, func() {}
+		}
+		tr, err := c.Trial(total, store.Manifest{World: run.Simulator().Name, Seed: 1, Bug: "local-first"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		replay, err := c.Do(ctx, tr, nil)
+		if err != nil || replay.State != store.Interrupted || replay.Verdict != checker.Invalid {
+			t.Fatalf("the replay is %+v, %v", replay, err)
+		}
+		kept := replay.Run + "-shrunk"
+		if _, err := keep(t.Context(), c, replay.Run, kept, interrupted); err != nil {
+			t.Fatal(err)
+		}
+		o, err := c.JudgeBy(t.Context(), nil, tr, kept, c.CutShort(kept, replay.Ops)) // as the command check does
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o.State != want || strings.Contains(o.Cut(), "interrupted") != interrupted || o.Cut() == "" {
+			t.Errorf("after an interrupt %v, the state is %s: %q", interrupted, o.State, o.Cut())
+		}
+		if !reflect.DeepEqual(o.Result.Anomalies, replay.Result.Anomalies) || !slices.Equal(o.Result.Unchecked, replay.Result.Unchecked) {
+			t.Errorf("after an interrupt %v, the result is %+v, want %+v", interrupted, o.Result, replay.Result)
 		}
 	}
 }

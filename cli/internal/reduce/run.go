@@ -226,7 +226,7 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 	default:
 		return small, Unrepeated(fmt.Sprintf("%s failed again in none of %s, which is too rare to shrink it. A hunt with its kinds of faults may find a better run", dir, plural.Count(res.Replays, "replay")))
 	}
-	o, unkept := keep(context.WithoutCancel(ctx), c, failed, r.placeOf(failed))
+	o, unkept := keep(context.WithoutCancel(ctx), c, failed, r.placeOf(failed), ctx.Err() != nil)
 	if small.Outcome = o; o == nil {
 		small.Shrinking = Result{} // its counts would say that no replay has failed
 	} else {
@@ -273,8 +273,10 @@ func unusedName(dir string) string {
 	}
 }
 
-// keep moves a run, and judges it again, since its reports name its directory.
-func keep(ctx context.Context, c *conduct.Conductor, from, to string) (*conduct.Outcome, error) {
+// keep moves a run, and judges it again, since its reports name its directory. interrupted means that the user has
+// ended the search. Otherwise a replay that the search has cut has ended as planned, so its state becomes complete.
+// The mark in its history still tells the checkers that the final operations are missing.
+func keep(ctx context.Context, c *conduct.Conductor, from, to string, interrupted bool) (*conduct.Outcome, error) {
 	if from != to {
 		if err := os.Rename(from, to); err != nil {
 			return nil, err
@@ -284,7 +286,11 @@ func keep(ctx context.Context, c *conduct.Conductor, from, to string) (*conduct.
 	if err != nil {
 		return nil, err
 	}
-	return c.JudgeBy(ctx, realsystem.JudgeOf(tr.System), tr, to, c.CutShort(to, opened.History.Len()))
+	cut := c.CutShort(to, opened.History.Len())
+	if cut == conduct.ErrInterrupted && !interrupted {
+		cut = nil
+	}
+	return c.JudgeBy(ctx, realsystem.JudgeOf(tr.System), tr, to, cut)
 }
 
 func (r *Run) clean() {
