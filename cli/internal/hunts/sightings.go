@@ -18,6 +18,8 @@ type sighting struct {
 	Seeds int `json:"seeds"`
 	Example
 	Examination *Examination `json:"examination,omitempty"` // of its find, if one of its seeds was examined
+
+	formerKinds bool // its record may have only the former kinds of anomalies
 }
 
 // An Example is one of the seeds with a symptom.
