@@ -184,7 +184,7 @@ func (a *app) checkRun(ctx context.Context, c *conduct.Conductor, tr *run.Trial,
 // fileJudge returns the Judge that reads and judges the files of this command.
 func (a *app) fileJudge() *filecheck.Judge {
 	return &filecheck.Judge{
-		Checkers: a.catalogue().Checkers(), Limits: a.limits, Program: a.torture(), Store: a.store, Warn: a.warn,
+		Checkers: a.catalogue().Checkers(), Hidden: a.hiddenCheckers(), Limits: a.limits, Program: a.torture(), Store: a.store, Warn: a.warn,
 		OpenRun: func(dir string) (histories.History, checker.Checker, bool) {
 			c := a.conductor()
 			tr, opened, err := c.Open(dir)

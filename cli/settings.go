@@ -66,6 +66,7 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, &form.Target)
 	p.modes = a.addTargetFlags(cmd, form.Target)
+	p.flags = slices.DeleteFunc(p.flags, func(f spec.Flag) bool { return slices.Contains(p.modes, cmd.Flags().Lookup(f.Name)) }) // the target hides them
 	p.arrangeHelp(form)
 	return p
 }
@@ -103,9 +104,6 @@ func (p *specParser) settings(args []string) (spec.Spec, error) {
 	s := p.bound
 	for _, f := range p.flags {
 		flag := p.cmd.Flag(f.Name)
-		if slices.Contains(p.modes, flag) { // a flag of the target hides one of the root
-			continue
-		}
 		if f.Common() {
 			if err := f.Set(&s, flag.Value.String()); err != nil {
 				return s, err

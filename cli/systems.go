@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/targets"
 )
 
-// separateSystems moves the real systems from a.targets to a.systems.
+// separateSystems moves the real systems from a.targets to a.systems. It drops what the names of a user hide.
 func (a *app) separateSystems() {
-	all := a.targets
+	all := a.targets.Unambiguous()
 	a.targets = nil
 	for _, t := range all {
 		if t.System == nil {
@@ -22,6 +23,16 @@ func (a *app) separateSystems() {
 
 // catalogue returns all targets, real systems included.
 func (a *app) catalogue() targets.Catalogue { return slices.Concat(a.targets, a.systems) }
+
+// hiddenCheckers returns the built-in checkers whose names other checkers have taken.
+// A target may also list a built-in checker itself, which then has the same description.
+func (a *app) hiddenCheckers() checker.Registry {
+	visible := a.catalogue().Checkers()
+	builtin := slices.DeleteFunc(a.catalogue(), func(t targets.Target) bool { return !t.Builtin })
+	return slices.DeleteFunc(builtin.Checkers(), func(d checker.Declaration) bool {
+		return slices.ContainsFunc(visible, func(v checker.Declaration) bool { return v.Name == d.Name && v.Doc == d.Doc })
+	})
+}
 
 // simulated returns the target with that name, for a command that needs the simulator.
 func (a *app) simulated(name string) (targets.Target, error) {

@@ -16,6 +16,8 @@ import (
 type targetFlags []*pflag.Flag
 
 // addTargetFlags adds the flags that only t has to cmd, whose other flags must already be there.
+// A flag of t replaces one of cmd with its name, so a later release cannot take that name from a user. Only an
+// enum shares its name, with a flag that takes a value.
 func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added targetFlags) {
 	fs := cmd.Flags()
 	for _, stored := range t.Flags {
@@ -24,16 +26,23 @@ func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added target
 		if flag.Type == "bool" {
 			own.NoOptDefVal = "true"
 		}
+		other := a.commandFlag(cmd, flag.Name)
+		if other != nil && (flag.Type != "enum" || other.NoOptDefVal != "") {
+			*other = *own // pflag cannot remove a flag
+			own, other = other, nil
+		}
 		added = append(added, own)
 		if stored.Renamed != nil {
 			a.acceptFormerName(cmd, t, stored, own)
 		}
-		if other := a.commandFlag(cmd, flag.Name); other != nil && flag.Type == "enum" {
+		if other != nil {
 			other.Usage += fmt.Sprintf("; or %s (for a path of the same name, write ./%s)", own.Usage, flag.Values[len(flag.Values)-1])
 			other.Value = &sharedFlag{Value: other.Value, enum: own, setEnum: func(s string) error { return setFlag(own, s) }}
 			continue
 		}
-		fs.AddFlag(own)
+		if fs.Lookup(own.Name) == nil {
+			fs.AddFlag(own)
+		}
 		help.General(own, "")
 		complete(cmd, flag.Name, flag.Values...)
 	}

@@ -20,7 +20,7 @@ const jobsTimeouts = 65
 // awaitsJobs reports whether the run has the workload jobs. Its rereads take the place of the pause for recovery,
 // so that they see when the backlog has drained.
 func (tr *Trial) awaitsJobs() bool {
-	return tr.System != nil && tr.Workload.Name == jobs.Name && tr.Workload.CatchUp != nil
+	return tr.System != nil && tr.Workload.Builtin() && tr.Workload.Name == jobs.Name && tr.Workload.CatchUp != nil
 }
 
 // catchUpLimit returns the time for which the workload's CatchUp may wait for data.

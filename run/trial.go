@@ -54,6 +54,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	if err != nil {
 		return nil, err
 	}
+	t = targets.Catalogue{t}.Unambiguous()[0]
 	tr := &Trial{Manifest: m, Target: t.With(t.FlagsOf(m.Bug, m.Flags)), Script: script, Place: place}
 	isNew := m.Version == 0
 	var errs []error

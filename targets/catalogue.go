@@ -21,23 +21,55 @@ func (c Catalogue) Names() (names []string) {
 	return names
 }
 
-// Checkers returns the checkers that come with torture, followed by those that the
-// targets define.
+// Unambiguous returns c without the built-in targets and workloads whose names a user has taken.
+// A user's program thus keeps its meaning if a later release adds a target or a workload of the same name.
+func (c Catalogue) Unambiguous() (visible Catalogue) {
+	for _, t := range c {
+		hides := func(other Target) bool { return other.Name == t.Name && !other.Builtin }
+		if !t.Builtin || !slices.ContainsFunc(c, hides) {
+			visible = append(visible, t.withoutHiddenWorkloads())
+		}
+	}
+	return visible
+}
+
+// withoutHiddenWorkloads returns t without the built-in workloads whose names another one has, and without their promises.
+// If that removes the default, the workload of its name becomes the default.
+func (t Target) withoutHiddenWorkloads() Target {
+	for _, own := range t.Workloads {
+		if own.Builtin() || !slices.ContainsFunc(t.Workloads, func(w Workload) bool { return w.Name == own.Name && w.Builtin() }) {
+			continue
+		}
+		i := slices.Index(t.WorkloadNames(), own.Name)
+		others := slices.DeleteFunc(slices.Clone(t.Workloads), func(w Workload) bool { return w.Name == own.Name })
+		t.Workloads = slices.Insert(others, i, own)
+		t.Promises = slices.DeleteFunc(slices.Clone(t.Promises), func(p Promise) bool { return p.Workload == own.Name && p.offeredFor == own.Name })
+	}
+	return t
+}
+
+// Checkers returns the checkers that come with torture, followed by those that the targets define.
+// The checker of a user's target takes the place of a built-in one with its name. Among users' checkers, the first one wins.
 func (c Catalogue) Checkers() checker.Registry {
-	known := all.Checkers()
+	known, ofUser := all.Checkers(), map[string]bool{}
 	for _, t := range c {
 		for _, own := range t.Checkers {
-			if !slices.ContainsFunc(known, func(d checker.Declaration) bool { return d.Name == own.Name }) {
+			switch i := slices.IndexFunc(known, func(d checker.Declaration) bool { return d.Name == own.Name }); {
+			case i < 0:
 				known = append(known, own)
+			case !t.Builtin && !ofUser[own.Name]:
+				known[i] = own
 			}
+			ofUser[own.Name] = ofUser[own.Name] || !t.Builtin
 		}
 	}
 	return known
 }
 
-// Named returns the target with that name. Its error lists the names that exist, and suggests
+// Named returns the target with that name among those of Unambiguous. Its error lists the names that exist, and suggests
 // the closest one.
 func (c Catalogue) Named(name string) (Target, error) {
+	c = c.Unambiguous()
 	names := c.Names()
 	if i := slices.Index(names, name); i >= 0 {
 		return c[i], nil

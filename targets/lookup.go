@@ -161,7 +161,7 @@ func (t Target) CheckFlags(flags map[string]string) error {
 func (t Target) CheckKinds() error {
 	var known []string
 	var errs []error
-	for _, d := range (Catalogue{t}).Checkers() {
+	for _, d := range slices.Concat(Catalogue{}.Checkers(), t.Checkers) {
 		known = append(known, d.Kinds...)
 	}
 	for _, d := range t.Checkers {

@@ -52,9 +52,9 @@ func OfSystem(s system.System) Target {
 		if w := &o.workload; w.ClientsPerNode > 2 && serving < len(s.Nodes) { // the clients of internal nodes would crowd the others
 			w.ClientsPerNode = max(2, (w.ClientsPerNode*serving+len(s.Nodes)-1)/len(s.Nodes))
 		}
-		t.Workloads = append(t.Workloads, o.workload.refusable(system.NotLeader))
+		t.Workloads = append(t.Workloads, o.offered())
 		noLag := slices.Contains(withoutLag, o.workload.Name)
-		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults, NoLag: noLag})
+		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults, NoLag: noLag, offeredFor: o.workload.Name})
 	}
 	return t
 }
@@ -65,7 +65,7 @@ func OfSystem(s system.System) Target {
 func SystemWorkload(name string) Workload {
 	for _, o := range offers(0) {
 		if o.workload.Name == name {
-			return o.workload.refusable(system.NotLeader)
+			return o.offered()
 		}
 	}
 	panic(fmt.Sprintf("targets: SystemWorkload: there is no workload %q", name))
@@ -75,6 +75,12 @@ func SystemWorkload(name string) Workload {
 type offer struct {
 	workload  Workload
 	guarantee string
+}
+
+// offered returns the workload of o as targets get it.
+func (o offer) offered() Workload {
+	o.workload.offeredAs = o.workload.Name
+	return o.workload.refusable(system.NotLeader)
 }
 
 // offers returns the workloads of OfSystem. The first is the default. readers is the number of

@@ -22,6 +22,9 @@ type Target struct {
 	Name   string // on the command line: "raft"
 	Doc    string // one sentence on how it works
 	Source string // the paper or manual that it implements
+	// Builtin marks the elements of torture's own lists of targets. Such a target and its checkers give way to
+	// those of a user that have the same names. A user's target leaves it false.
+	Builtin bool
 	// Nodes are the roles that a cluster has, with the number of nodes in each. Nodes are
 	// numbered in this order.
 	Nodes []Role
@@ -99,7 +102,7 @@ type Target struct {
 	// another error refuses the request.
 	Answers []string
 	// Checkers are the target's own checkers, which package checker/all does not have. They can be
-	// used by name too: torture check FILE --checker NAME.
+	// used by name too: torture check FILE --checker NAME. Each hides a built-in checker of its name.
 	Checkers checker.Registry
 	Promises []Promise
 	Permits  []Permit
@@ -238,7 +241,13 @@ type Workload struct {
 	// ClientsPerNode is the default number of clients for each node. 0 means 2. A target whose
 	// clients wait long for answers gets more.
 	ClientsPerNode int
+
+	offeredAs string // the name under which OfSystem or SystemWorkload has returned it
 }
+
+// Builtin reports whether w comes from OfSystem or SystemWorkload, and still has its name.
+// Such a workload gives way to a user's workload of that name: see Catalogue.Unambiguous.
+func (w Workload) Builtin() bool { return w.offeredAs != "" && w.offeredAs == w.Name }
 
 // MinOps is how many operations must succeed so that a run can prove anything, separately
 // for the simulator and for containers. 0 means 100 in the simulator, and 20 in
@@ -265,6 +274,8 @@ type Promise struct {
 	// NoLag means that the final operations of a real system must be right as soon as its nodes answer
 	// reads. The recovery may then end early, unless the run's model allows stale reads.
 	NoLag bool `json:"-"`
+
+	offeredFor string // the workload for which OfSystem has made the promise
 }
 
 // Permit is an anomaly that the pattern's definition allows. A run with permitted anomalies alone is

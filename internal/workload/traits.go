@@ -20,6 +20,9 @@ type Traits struct {
 	// Checker is the checker that judges a history file of the workload, followed by its options, between spaces.
 	// It is empty if the choice depends on the model or the history; package filecheck then makes it.
 	Checker string
+	// BuiltinOnly means that a user's workload of the same name lacks these traits. Each new row needs it, since
+	// a user may already have that name.
+	BuiltinOnly bool
 
 	shows    symptoms   // those that its operations can reveal
 	access   accessFunc // needed if shows is not 0
@@ -85,7 +88,7 @@ var workloads = map[string]Traits{
 	"idempotency": {Checker: "idempotency", shows: loneWrites | lostWrites, access: accountAccess,
 		defects: []Defect{IgnoredKeys, RacingKeys, LocalKeys, VolatileKeys, KeyApart, DualWrite, BlindRedelivery},
 		beyond:  "idempotency keys that expire too soon, stay locked forever, or are reused for another request (no workload tests these)"},
-	"jobs": {shows: loneWrites | lostWrites, access: objectAccess, oneKey: true},
+	"jobs": {BuiltinOnly: true, shows: loneWrites | lostWrites, access: objectAccess, oneKey: true},
 
 	// A generator program.
 	"own": {beyond: anyLoss + " (only the judge knows whether it would see them)"},

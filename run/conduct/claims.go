@@ -22,6 +22,9 @@ func (o *Outcome) noteClaims(tr *run.Trial, h histories.History) {
 		Workload: tr.Workload.Name, Model: m.Model, Variants: m.Variants, Nodes: tr.Nodes, Leader: tr.Target.Primary, Clients: m.Clients,
 		TimeLimit: m.TimeLimit, External: tr.Place.External, Lenient: permitsAnomalies(tr), History: h, Result: o.Result,
 	}
+	if workload.Of("", r.Workload).BuiltinOnly && !tr.Workload.Builtin() {
+		r.Workload = ""
+	}
 	if m.Services == nil {
 		r.Target = tr.Target.Name
 		o.Exposed = r.Claims().Exposed

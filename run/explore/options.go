@@ -111,7 +111,7 @@ func (o Options) trial(t targets.Target) (*run.Trial, error) {
 		errs = append(errs, errors.New("depth, horizon, time and memory must not be negative"))
 	}
 	for _, kind := range slices.Concat(o.Forbidden, o.Until) {
-		if !slices.ContainsFunc(targets.Catalogue{t}.Checkers(), func(d checker.Declaration) bool { return slices.Contains(d.Kinds, kind) }) {
+		if !slices.ContainsFunc(slices.Concat(targets.Catalogue{}.Checkers(), t.Checkers), func(d checker.Declaration) bool { return slices.Contains(d.Kinds, kind) }) {
 			errs = append(errs, fmt.Errorf("no checker reports the anomaly %q. Correct the name: the permits and bugs of %s have examples", kind, t.Name))
 		}
 	}

@@ -12,9 +12,13 @@ import (
 
 // Systems returns the target of each system.
 func Systems() targets.Catalogue {
-	return targets.Catalogue{
+	c := targets.Catalogue{
 		etcd.Target,
 		postgres.Target,
 		redis.Target,
 	}
+	for i := range c {
+		c[i].Builtin = true
+	}
+	return c
 }

@@ -40,6 +40,7 @@ func Targets() targets.Catalogue {
 	}
 	c := listed()
 	for i := range c {
+		c[i].Builtin = true
 		for _, m := range all {
 			if m.Target == c[i].Name {
 				c[i].Measured = append(c[i].Measured, m)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/workload"
 	"github.com/torture-harness/torture/nemesis"
@@ -51,7 +50,7 @@ func rolesBehind(t targets.Target, given store.Manifest) (roles []string) {
 // BreaksConnections reports whether a hunt of t draws faults of connections unasked. It does for an
 // application, and for the workloads idempotency and jobs. given has the services and the workloads of the hunt.
 func BreaksConnections(t targets.Target, given store.Manifest) bool {
-	return rolesBehind(t, given) != nil || hasWorkload(given, idempotency) || hasWorkload(given, jobs.Name)
+	return rolesBehind(t, given) != nil || hasWorkload(given, idempotency) || hasJobs(t, given)
 }
 
 // isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
@@ -84,7 +83,7 @@ func (p *Plan) candidateLeads() []lead {
 	case p.application:
 		needsReplicas := func(l lead) bool { return l.nodes >= replicated || l.aim == atLeader }
 		return append(own, slices.DeleteFunc(general, needsReplicas)...)
-	case hasWorkload(p.given, idempotency), hasWorkload(p.given, jobs.Name):
+	case hasWorkload(p.given, idempotency), hasJobs(p.target, p.given):
 		return append(own, general...)
 	}
 	return slices.Concat(general, own)

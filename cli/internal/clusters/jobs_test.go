@@ -9,7 +9,17 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/jobs"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
+
+func TestAUsersWorkloadJobsBreaksNoConnections(t *testing.T) {
+	offered, given := targets.OfSystem(system.System{}), store.Manifest{Workload: jobs.Name}
+	own := offered
+	own.Workloads = []targets.Workload{{Name: jobs.Name}}
+	if ofOffered, ofOwn := BreaksConnections(offered, given), BreaksConnections(own, given); !ofOffered || ofOwn {
+		t.Errorf("connections break for the built-in workload: %v, and for the user's: %v", ofOffered, ofOwn)
+	}
+}
 
 func TestHuntsOfJobsBeginAtBrokersAndWorkers(t *testing.T) {
 	for _, c := range []struct{ roles, want []string }{

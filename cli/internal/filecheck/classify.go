@@ -19,7 +19,7 @@ import (
 // if path is "-". It saves a counterexample to each of the weakest violated models. An error means
 // that the file or the options are wrong.
 func (judge *Judge) Classify(ctx context.Context, path string, stdin io.Reader, f Options) (classify.Answer, error) {
-	c := classifier{Judge: *judge, path: path, runDir: runDirOf(path), instant: f.Read.Compact}
+	c := classifier{Judge: *judge.suited(f), path: path, runDir: runDirOf(path), instant: f.Read.Compact}
 	anyForm := f
 	anyForm.Checker = keyValue // most models ignore real time, so the file needs no invocations
 	var err error
@@ -48,7 +48,7 @@ func (judge *Judge) ClassifyRun(ctx context.Context, dir string, h histories.His
 	if f.Unquote {
 		h, _ = shapes.Unquoted(h)
 	}
-	c := classifier{Judge: *judge, path: dir, runDir: dir, f: f, job: job{history: h}}
+	c := classifier{Judge: *judge.suited(f), path: dir, runDir: dir, f: f, job: job{history: h}}
 	c.info.Completeness = h.Completeness()
 	if ofRegisters {
 		c.keepPlain()

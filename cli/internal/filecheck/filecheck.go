@@ -23,6 +23,7 @@ import (
 // Judge reads and judges files. All its fields must be set.
 type Judge struct {
 	Checkers checker.Registry
+	Hidden   checker.Registry // the built-in checkers whose names a user has taken in Checkers; usually empty
 	Limits   store.Limits
 	Program  string // words with which printed commands begin, such as "./torture"
 	Store    string // folder for minimal histories, unless there is a report
@@ -58,6 +59,7 @@ const (
 // history of each anomaly. An error means that the file or the options are wrong, or is a
 // ProgramError.
 func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f Options) (Outcome, error) {
+	judge = judge.suited(f)
 	j, r, err := judge.judgeFile(ctx, path, stdin, f)
 	if err != nil {
 		return Outcome{}, err
@@ -67,6 +69,23 @@ func (judge *Judge) Check(ctx context.Context, path string, stdin io.Reader, f O
 		in.Minimal = judge.saveMinimal(ctx, j, r, cmp.Or(f.ReportDir, judge.Store))
 	}
 	return newOutcome(in, j.guess), nil
+}
+
+// suited returns the Judge for these options. A guess knows only what the built-in checkers expect,
+// so it gets them back unless the options name a checker.
+func (judge *Judge) suited(f Options) *Judge {
+	if f.Checker != "" {
+		return judge
+	}
+	guessing := *judge
+	visible := slices.DeleteFunc(slices.Clone(judge.Checkers), func(d checker.Declaration) bool { return judge.hides(d.Name) })
+	guessing.Checkers, guessing.Hidden = append(visible, judge.Hidden...), nil
+	return &guessing
+}
+
+// hides reports whether name is that of a user's checker, and of a built-in one.
+func (judge *Judge) hides(name string) bool {
+	return slices.ContainsFunc(judge.Hidden, func(d checker.Declaration) bool { return d.Name == name })
 }
 
 // shownName returns the name under which a page shows the history at path. It is "" for stdin.
@@ -172,7 +191,7 @@ func (judge *Judge) readForChecker(path string, stdin io.Reader, f Options) (j j
 		return j, err
 	}
 	f.Read.Bare = f.ReportDir == "" && !judge.Checkers.LooksAtRecords(f.Checker) // a report needs all records
-	if f.Checker == keyValue {
+	if f.Checker == keyValue && !judge.hides(keyValue) {
 		// That checker takes pairs for keys and values, so the user need not say so.
 		read, _, err := judge.readAnyForm(path, stdin, f)
 		j.history, j.info = read.history, read.info
@@ -191,7 +210,7 @@ func (judge *Judge) readForChecker(path string, stdin io.Reader, f Options) (j j
 func (judge *Judge) guarded(c all.Choice, f Options) (checker.Checker, error) {
 	_, err := judge.makeChecker(c)
 	flags := func(c all.Choice) string { return flagsOf(c) + f.readFlags() }
-	return shapes.Guard{Choice: c, Make: judge.makeChecker, Flags: flags, NoTuples: f.IndependentSet && !f.Read.Independent}, err
+	return shapes.Guard{Choice: c, Foreign: judge.hides(c.Checker), Make: judge.makeChecker, Flags: flags, NoTuples: f.IndependentSet && !f.Read.Independent}, err
 }
 
 // readFlags returns the flags with which the file is read, each after a space.

@@ -30,6 +30,7 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 	if _, err := parseOptions(f.Options); err != nil {
 		return err
 	}
+	judge = judge.suited(*f)
 	f.Options = judge.merged(f.Checker, f.Options)
 	for _, name := range ShortOptions {
 		value, given := short[name]
@@ -49,7 +50,7 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 	}
 	model, given := shapes.OptionOf(f.Options, "model")
 	switch {
-	case !given || f.Classify:
+	case !given || f.Classify || judge.hides(f.Checker):
 		return nil
 	case f.Checker == "" && (model == linearizable || slices.Contains(queueModels, model)):
 		return nil // the guess finds the checker

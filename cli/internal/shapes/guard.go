@@ -23,6 +23,8 @@ import (
 // the history. Otherwise the verdict is Unknown, and its reason names the flags that help.
 type Guard struct {
 	Choice all.Choice
+	// Foreign means that Choice names a user's checker, so the shapes of a built-in one with that name do not apply.
+	Foreign bool
 	// Make creates a checker, and Flags returns the flags that select one for the file.
 	Make  func(all.Choice) (checker.Checker, error)
 	Flags func(all.Choice) string
@@ -85,7 +87,7 @@ func (g Guard) judge(ctx context.Context, h histories.History) *judgement {
 	j := &judgement{Guard: g, ctx: ctx, original: h}
 	c, err := g.Make(g.Choice)
 	w, known := workloadOf(g.Choice)
-	if known && w.is(judgesRecords) && hasRecords(h) {
+	if g.Foreign || known && w.is(judgesRecords) && hasRecords(h) {
 		w, known = workload{}, false
 	}
 	if err == nil && known {

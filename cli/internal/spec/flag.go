@@ -52,7 +52,7 @@ const (
 	realOnly                        // only real systems have it
 	ownOnly                         // only a user's system has it
 	hiddenForReal                   // the help of a real system leaves it out
-	yields                          // a target with its own flag of this name lacks it
+	yields                          // a target with its own flag of this name lacks it, even if that is an enum
 	absent                          // set by adapt: the form lacks it
 	common                          // see Flag.Common
 	positive                        // 0 is refused, since it stands for the default
@@ -113,6 +113,9 @@ func (c Form) Flags() (flags []Flag) {
 	for _, f := range table {
 		if f.adapt != nil {
 			f.adapt(&f, c)
+		}
+		if c.targetHas(f.Former) {
+			f.Former = ""
 		}
 		if !c.real() {
 			f.traits &^= hiddenForReal

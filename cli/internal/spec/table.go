@@ -19,7 +19,7 @@ const (
 )
 
 // table has all flags of run and hunt, except for those that a target declares. A row without a scope
-// decides the run. A new row needs the trait yields, since a user's target may have a flag of its name.
+// decides the run. A target's flag replaces the row of its name. A new row needs the trait yields, so that this holds for an enum too.
 var table = slices.Concat(
 	group("Main flags", []Flag{{
 		Name: "world", field: func(s *Spec) any { return &s.World },
