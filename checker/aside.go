@@ -71,9 +71,15 @@ func checkUnder(ctx context.Context, c Checker, h histories.History, rule reason
 	return r
 }
 
+// A Rule selects the anomalies that Result.SetAside removes, and gives the reason for the new verdict.
+type Rule = reason.Rule[Anomaly]
+
+// An Effect is what a Rule does to a checker that has no other anomalies. The zero Effect permits the anomalies.
+type Effect = reason.Effect
+
 // SetAside returns r without the anomalies that the rule covers, listed or not, and with new verdicts for
 // r and its parts. It serves torture's own rules of verdicts. Other callers use Permit or ExcuseSome.
-func (r Result) SetAside(rule reason.Rule[Anomaly]) Result {
+func (r Result) SetAside(rule Rule) Result {
 	r, _ = r.setAside(rule)
 	return r
 }

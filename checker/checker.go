@@ -97,7 +97,7 @@ type Result struct {
 	Stats     map[string]any `json:"stats,omitempty"` // numbers that the checker counted, by name
 	// Reasons has the sentences of Why one by one, each with a code for programs. It is empty if Why
 	// is a single sentence of a checker. A checker need not set it.
-	Reasons []reason.Reason `json:"reasons,omitempty"`
+	Reasons []Reason `json:"reasons,omitempty"`
 	// Unproven is the reason why a Valid verdict is no proof, with the remedy: the checker
 	// found no anomaly, but its search was incomplete. It is empty if the verdict is exact.
 	Unproven string `json:"unproven,omitempty"`
@@ -129,6 +129,9 @@ type Result struct {
 	timely       []string         // kinds of anomalies that report slow nodes: Declaration.Timely of the checker
 	unlisted     map[source]*pile // the anomalies that Truncated counts, except permitted ones
 }
+
+// A Reason is one reason for an unknown or vacuous verdict: a sentence Why, and a Code for programs, which may be empty.
+type Reason = reason.Reason
 
 // reasons returns the reasons of an Unknown or Vacuous verdict.
 func (r *Result) reasons() []reason.Reason { return reason.Of(r.Why, r.Reasons) }

@@ -29,10 +29,13 @@ func parcelOf(from, to int32, body []byte) parcel {
 	return parcel{from, to, &body[0]}
 }
 
+// A TraceEvent is a message between nodes that was sent, delivered or dropped, or a write or a sync of a disk.
+type TraceEvent = trace.Event
+
 // Trace makes w call note for each message between nodes, and for each write and sync. An event's Ops
 // counts the ops that Wait has yet to return, so the caller adds those that it has recorded.
 // Trace is meant for short runs, since w then keeps all messages.
-func (w *World) Trace(note func(trace.Event)) {
+func (w *World) Trace(note func(TraceEvent)) {
 	w.tracer = &tracer{note: note, numbers: map[parcel]int{}}
 }
 

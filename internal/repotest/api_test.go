@@ -50,6 +50,15 @@ func TestAPI(t *testing.T) {
 	}
 }
 
+// Users can name each type in the exported API, so that they can declare a variable or a function with it.
+func TestAPILeaksNoType(t *testing.T) {
+	inRoot(t)
+	if leaks := apilist.Leaks(strings.TrimSuffix(module, "/"), importable(t)); len(leaks) > 0 {
+		t.Errorf("the exported API has these types, which other modules cannot name:\n%s\n"+
+			"Unexport what uses them. If a release had that, add an alias such as checker.Reason", strings.Join(leaks, "\n"))
+	}
+}
+
 // without returns the lines that others lacks.
 func without(lines, others []string) []string {
 	known := map[string]bool{}

@@ -8,9 +8,15 @@ import (
 	"github.com/torture-harness/torture/report/internal/cast"
 )
 
+// A Scene is the nodes and the faults that take part in an anomaly.
+type Scene = cast.Scene
+
+// A Fault is a fault or an outage in a Scene.
+type Fault = cast.Fault
+
 // Involved returns the nodes and the faults that take part in an anomaly. The faults are those that Explain
 // tells if a is the only anomaly. Like sentences, its texts quote the system under test.
-func Involved(r Run, a checker.Anomaly) cast.Scene {
+func Involved(r Run, a checker.Anomaly) Scene {
 	s := newScene(newCluster(r), a).measured(extent.NewIndex(r.History, []checker.Anomaly{a}))
 	if !r.byJudge(a) {
 		s.events(templates[s.toldAs().Kind]) // it may find further nodes and ops, which decide on the faults

@@ -54,7 +54,7 @@ type Outcome struct {
 	// IDs of the common defects that had a chance to show; a simulated run has none
 	Exposed []string `json:"exposed,omitempty"`
 	// for a real system in containers: its declared events, changes of leader and crash points
-	Reached reach.Counts `json:"reached,omitzero"`
+	Reached Reached `json:"reached,omitzero"`
 
 	History histories.History `json:"-"` // the recorded history
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
@@ -101,6 +101,9 @@ func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.
 	o.Unsaved = err != nil
 	return o, errors.Join(o.secrets.Error(o.misjudged), err)
 }
+
+// Reached counts the situations that a run of a real system has reached.
+type Reached = reach.Counts
 
 // weigh reads the run's directory, fills in the verdict, and returns report.html.
 func (o *Outcome) weigh(ctx context.Context, tr *run.Trial, limits store.Limits) (page []byte, err error) {

@@ -17,6 +17,24 @@ import (
 // with unexported fields that leave a struct comparable. Nor do they change if a type moves
 // to an internal package and leaves an alias behind.
 func Lines(module string, pkgs []*types.Package) []string {
+	l := list(module, pkgs)
+	slices.Sort(l.lines)
+	return slices.Compact(l.lines)
+}
+
+// Leaks returns the sorted names of the types that occur in the API of pkgs, but that other modules cannot name.
+// Such a type is unexported or in an internal package, and has no exported alias.
+func Leaks(module string, pkgs []*types.Package) (names []string) {
+	l := list(module, pkgs)
+	for o := range l.reached {
+		names = append(names, l.qualified(o))
+	}
+	slices.Sort(names)
+	return names
+}
+
+// list returns a lister that has visited all exported names of pkgs.
+func list(module string, pkgs []*types.Package) *lister {
 	l := &lister{module: module, importable: pkgs, aliases: map[*types.TypeName]string{}, reached: map[*types.TypeName]bool{}}
 	var exported []types.Object
 	for _, p := range pkgs {
@@ -30,8 +48,7 @@ func Lines(module string, pkgs []*types.Package) []string {
 	for _, o := range exported {
 		l.object(o)
 	}
-	slices.Sort(l.lines)
-	return slices.Compact(l.lines)
+	return l
 }
 
 type lister struct {

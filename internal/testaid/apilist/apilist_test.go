@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -14,8 +15,8 @@ type only struct{ *types.Package }
 
 func (o only) Import(string) (*types.Package, error) { return o.Package, nil }
 
-// describe returns the lines of a package m/p, which imports m/internal/in.
-func describe(t *testing.T, public, internal string) []string {
+// compile returns a package m/p, which imports m/internal/in.
+func compile(t *testing.T, public, internal string) []*types.Package {
 	t.Helper()
 	check := func(path, source string, imports types.Importer) *types.Package {
 		files := token.NewFileSet()
@@ -30,7 +31,7 @@ func describe(t *testing.T, public, internal string) []string {
 		return p
 	}
 	in := check("m/internal/in", "package in; const Used = 0;"+internal, nil)
-	return Lines("m", []*types.Package{check("m/p", `package p; import "m/internal/in"; const _ = in.Used;`+public, only{in})})
+	return []*types.Package{check("m/p", `package p; import "m/internal/in"; const _ = in.Used;`+public, only{in})}
 }
 
 // A change removes a line exactly if it can break a program.
@@ -60,10 +61,27 @@ func TestChanges(t *testing.T) {
 		{"omitempty added", "type T struct{ A int `json:\"a\"` }", "type T struct{ A int `json:\"a,omitempty\"` }", "", false},
 		{"moved behind an alias", "type T struct{ A *T }; func (T) M(); func F(T)", "type T = in.U; func F(T)", "type U struct{ A *U }; func (U) M()", false},
 	} {
-		before, after := describe(t, test.before, ""), describe(t, test.after, test.internal)
+		before, after := Lines("m", compile(t, test.before, "")), Lines("m", compile(t, test.after, test.internal))
 		removed := slices.ContainsFunc(before, func(line string) bool { return !slices.Contains(after, line) })
 		if removed != test.breaks {
 			t.Errorf("%s: a line is removed: %v, want %v\nbefore %q\nafter  %q", test.change, removed, test.breaks, before, after)
+		}
+	}
+}
+
+func TestLeaks(t *testing.T) {
+	const internal = "type U struct{ V *V }; type V int; type G[T any] struct{}"
+	for public, want := range map[string]string{
+		"func F([]in.V)":                        "internal/in.V",
+		"func F(in.V); type V = in.V":           "",
+		"type U = in.U":                         "internal/in.V",
+		"var X map[int]func() in.U":             "internal/in.U internal/in.V",
+		"type I interface{ M() in.G[int] }":     "internal/in.G",
+		"type T struct{ A t }; type t int":      "p.t",
+		"type T struct{ a in.U }; func f(in.V)": "",
+	} {
+		if got := strings.Join(Leaks("m", compile(t, public, internal)), " "); got != want {
+			t.Errorf("%s leaks %q, want %q", public, got, want)
 		}
 	}
 }
