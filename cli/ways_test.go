@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
@@ -77,8 +78,10 @@ func TestOneAnswerOfARun(t *testing.T) {
 func TestOneAnswerOfEachWorkload(t *testing.T) {
 	short.Skip(t, "repeated checks of whole runs")
 	folder := clitest.ReleasedRuns(t, "d8e3c38")
-	if err := os.CopyFS(folder, os.DirFS("testdata/602fde86")); err != nil {
-		t.Fatal(err)
+	for _, revision := range []string{"602fde86", "102eb9db"} {
+		if err := os.CopyFS(folder, os.DirFS(filepath.Join("testdata", revision))); err != nil {
+			t.Fatal(err)
+		}
 	}
 	// These runs exist only while some workload is newer than the last release.
 	if err := os.CopyFS(folder, os.DirFS("testdata/unreleased")); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -90,7 +93,7 @@ func TestOneAnswerOfEachWorkload(t *testing.T) {
 	}
 	covered := map[string]bool{}
 	for _, r := range runs {
-		if m := r.Manifest; m.System || m.Model != "" {
+		if m := r.Manifest; (m.System || m.Model != "") && m.Workload != realsystem.OwnWorkload { // only its program can judge a generator's history
 			covered[m.Workload] = covered[m.Workload] || m.System
 			t.Run(r.Name, func(t *testing.T) { testWaysOf(t, string(r.Dir), m.Model) })
 		}
