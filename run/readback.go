@@ -85,11 +85,12 @@ type keyAccount struct {
 	f       string                         // name of the workload's reads
 	written []string                       // in the order of their first writes
 	read    map[string]bool                // has an entry for each written key
+	denied  map[string]bool                // a final read has failed, other than at a node that a damaged file keeps down
 	asked   map[histories.Process][]string // keys of each process's latest final operation
 }
 
 func newKeyAccount(f string) keyAccount {
-	return keyAccount{f: f, read: map[string]bool{}, asked: map[histories.Process][]string{}}
+	return keyAccount{f: f, read: map[string]bool{}, denied: map[string]bool{}, asked: map[histories.Process][]string{}}
 }
 
 // add accounts for the next event of a client.
@@ -107,6 +108,10 @@ func (a *keyAccount) add(ev gen.Op) {
 		for _, key := range a.asked[ev.Process] {
 			a.read[key] = true
 		}
+	case ev.Error != corruption.StaysDown:
+		for _, key := range a.asked[ev.Process] {
+			a.denied[key] = true
+		}
 	}
 }
 
@@ -115,8 +120,8 @@ func (a *keyAccount) unread() []string {
 }
 
 // readBackChecker returns the checker that makes a run vacuous unless a final read, named f, has
-// returned each written key.
-func readBackChecker(f string) checker.Checker {
+// returned each written key. If real is true, a system that serves only some keys after all faults stands still.
+func readBackChecker(f string, real bool) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		a := newKeyAccount(f)
 		for i := range h.Len() {
@@ -126,8 +131,13 @@ func readBackChecker(f string) checker.Checker {
 		}
 		found := checker.Find(checker.Declaration{Name: "read-back"})
 		if unread := a.unread(); len(unread) > 0 {
-			found.Vacuous(fmt.Sprintf("no final read succeeded for %d of %s, such as %s: a lost write would not show. Try a longer --recovery or --timeout",
-				len(unread), plural.Count(len(a.written), "written key"), strings.Trim(unread[0], `"`)))
+			report, example := found.Vacuous, unread[0]
+			denied := slices.IndexFunc(unread, func(key string) bool { return a.denied[key] })
+			if real && denied >= 0 && len(unread) < len(a.written) && checker.EndingOf(h).Judged {
+				report, example = found.Stalled, unread[denied]
+			}
+			report(fmt.Sprintf("no final read succeeded for %d of %s, such as %s: a lost write would not show. Try a longer --recovery or --timeout",
+				len(unread), plural.Count(len(a.written), "written key"), strings.Trim(example, `"`)))
 		} else if len(a.written) > 0 {
 			found.Looked("a final read of every written key")
 		}

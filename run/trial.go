@@ -288,7 +288,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	if !tr.Replays() {
 		parts = append(parts, tr.countingPhases(tr.countingRounds(tr.Stats())))
 		if reads := tr.finalReads(); reads != nil && tr.Manifest.ReadsBack {
-			parts = append(parts, readBackChecker(reads[0].F))
+			parts = append(parts, readBackChecker(reads[0].F, tr.System != nil))
 		}
 	}
 	return tr.judge(checker.All(tr.Target.Name+"/"+tr.Workload.Name, append(parts, further...)...), true)

@@ -48,13 +48,8 @@ func (p Params) marked(past rounds.Past, overdue bool, round gen.Generator) gen.
 // whose model allows any lag, and which therefore ignore the marks.
 func unlessArriving(c checker.Checker) checker.Checker {
 	return amend(c, func(r *checker.Result, h histories.History) {
-		last := h.Len() - 1
-		for last >= 0 && !(h.Final(last) && h.Type(last) == histories.Invoke) {
-			last--
-		}
-		const why = "acknowledged writes were still arriving at the time limit of the final reads: raise --recovery or lower --rate"
-		if last >= 0 && h.Ext(last, catchup.Arriving) != nil && r.Verdict != checker.Unknown {
-			withhold(r, reason.Reason{Why: why})
+		if catchup.EndsArriving(h) && r.Verdict != checker.Unknown {
+			withhold(r, reason.Reason{Why: catchup.StillArriving})
 		}
 	})
 }

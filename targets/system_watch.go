@@ -27,7 +27,7 @@ const (
 	// The older of these revisions moves on after each rewindWrites writes of its key.
 	rewindWrites = 50
 	// A final watch gives up on the oldest retained change after oldestTries empty answers, which makes
-	// the run vacuous. If compactions lose that change, many runs would otherwise wait for their whole time.
+	// the verdict unknown. If compactions lose that change, many runs would otherwise wait for their whole time.
 	oldestTries = 15
 )
 

@@ -38,7 +38,7 @@ func causalRegisterChecker() checker.Checker {
 		if c.lostSessions > 0 {
 			c.Skipped(fmt.Sprintf("the rest of sessions that ended in a call of unknown outcome (%d)", c.lostSessions))
 		}
-		c.Vacuous(c.stalled())
+		c.stalled().Report(c)
 		if c.reads == 0 {
 			c.Vacuous("no read returned a value")
 		}

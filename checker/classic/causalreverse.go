@@ -33,7 +33,7 @@ func causalReverseFrom(o initial.Option) checker.Checker {
 		}
 		c.Stats["acknowledged"], c.Stats["reads"] = c.acknowledged, c.reads
 		c.Skipped("whether reads are stale")
-		c.Vacuous(spread.Collections(h, "write", "read").From(o.Init).Stalled(h))
+		spread.Collections(h, "write", "read").From(o.Init).Stalled(h).Report(c)
 		if !c.sawValue {
 			c.Vacuous("no read returned a value")
 		}

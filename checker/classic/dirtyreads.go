@@ -44,7 +44,7 @@ func dirtyReadsFrom(o initial.Option) checker.Checker {
 		} else {
 			d.Skipped(final + ": none succeeded")
 		}
-		d.Vacuous(spread.Collections(h, "write", "read", "strong-read").From(o.Init).Stalled(h))
+		spread.Collections(h, "write", "read", "strong-read").From(o.Init).Stalled(h).Report(d)
 		d.Undecided(d.doubt)
 		switch {
 		case d.values == 0:

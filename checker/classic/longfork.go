@@ -66,7 +66,7 @@ func longForkFrom(o longForkFlags) checker.Checker {
 		if l.overlap {
 			l.Skipped("forks between reads of different groups, although some groups share registers")
 		}
-		l.Vacuous(l.stalled())
+		l.stalled().Report(l)
 		if !l.compared {
 			l.Vacuous("no group had two reads of which one returned some writes, but not all")
 		}

@@ -240,7 +240,7 @@ func (m *monotonic) content(s histories.Span, rows []row, a adds) {
 		}
 		// Initial rows have the least values, and a short history may be an excerpt.
 		if !a.unnamed && len(a.acked) >= spread.Enough && value > a.acked[0].value {
-			m.Vacuous(spread.Invented(op, strconv.AppendInt(nil, value, 10)))
+			spread.Invented(op, strconv.AppendInt(nil, value, 10)).Report(m)
 		}
 		for _, r := range there {
 			// The add after one that failed chooses the same value. If it may be an add that does

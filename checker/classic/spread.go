@@ -1,17 +1,14 @@
 package classic
 
 import (
-	"cmp"
-
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
-// The functions of this file return the reason for a vacuous verdict if the store has stopped to show
-// writes, and else "".
+// The functions of this file return a Finding if the store has stopped to show writes.
 
-func stalledQueue(h histories.History) string {
+func stalledQueue(h histories.History) spread.Finding {
 	return spread.Drought(h, false, "dequeues found nothing, although enqueues went on", func(s histories.Span) spread.Supply {
 		switch f := h.F(s.Begin); {
 		case f == "enqueue" && s.Outcome == histories.OK:
@@ -25,7 +22,7 @@ func stalledQueue(h histories.History) string {
 	})
 }
 
-func (c *causalRegister) stalled() string {
+func (c *causalRegister) stalled() spread.Finding {
 	h := c.h
 	drought := spread.Drought(h, false, "reads returned no value, although writes went on", func(s histories.Span) spread.Supply {
 		switch f := h.F(s.Begin); {
@@ -38,10 +35,10 @@ func (c *causalRegister) stalled() string {
 		}
 		return spread.GetsNothing
 	})
-	return cmp.Or(spread.Reads("read", "read-init").Unserved(h), drought)
+	return spread.Gravest(spread.TooLittle(spread.Reads("read", "read-init").Unserved(h)), drought)
 }
 
-func (l *longFork) stalled() string {
+func (l *longFork) stalled() spread.Finding {
 	each := func(kind histories.MopKind) func(histories.Span, func(object, value []byte)) {
 		return func(s histories.Span, yield func(object, value []byte)) {
 			op := s.Begin
@@ -68,7 +65,7 @@ func (c *check) unlessInitial(object, value []byte) []byte {
 }
 
 // stalled takes each key or named subkey for a register, which holds its own name once it is written.
-func (c *subkeys) stalled() string {
+func (c *subkeys) stalled() spread.Finding {
 	written := func(s histories.Span, yield func(object, value []byte)) {
 		if c.h.F(s.Begin) != "write" {
 			return

@@ -35,7 +35,7 @@ func subkeysFrom(o initial.Option) checker.Checker {
 			return c.Unknown(err)
 		}
 		c.Stats["all"], c.Stats["some"], c.Stats["none"] = c.all, c.some, c.none
-		c.Vacuous(c.stalled())
+		c.stalled().Report(c)
 		if c.all+c.some == 0 {
 			c.Vacuous("no read found a subkey")
 		}

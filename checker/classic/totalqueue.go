@@ -70,7 +70,7 @@ func totalQueueFrom(o TotalQueueOptions, init initial.Option) checker.Checker {
 		s["missing"], s["duplicated"], s["unexpected"] = t.missing, t.duplicated, t.unexpected
 		t.Skipped(reason.QueueOrder)
 		t.Undecided(t.doubt)
-		t.Vacuous(spread.SplitQueue(h, "enqueue", "dequeue"))
+		spread.SplitQueue(h, "enqueue", "dequeue").Report(t)
 		if t.acknowledged+t.dequeued == 0 {
 			t.Vacuous("no enqueue succeeded, and no element was dequeued")
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/records"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/plural"
@@ -117,12 +118,13 @@ func (a *analysis) judgeFinalSends() {
 type sweep struct {
 	next    int64 // they have covered all offsets below this one
 	refused bool  // the latest one got the error not-leader
+	inVain  int32 // the completion of the latest one if it got no further, and else 0
 }
 
-// judgeReach makes the verdict Vacuous if the history has final fetches, and these have not read
+// judgeReach withholds the verdict Valid if the history has final fetches, and these have not read
 // each key from its start to its last acknowledged message. Each of their nodes must have done so,
 // unless it leaves the key to another one. An empty result proves no loss, since a log may hold
-// messages back, as behind an open transaction.
+// messages back, as behind an open transaction. It shows that the log stands still.
 func (a *analysis) judgeReach() {
 	sweeps := a.finalSweeps()
 	if len(sweeps) == 0 {
@@ -134,7 +136,8 @@ func (a *analysis) judgeReach() {
 			last[it.key] = int32(i)
 		}
 	}
-	nodes := slices.Sorted(maps.Keys(sweeps))
+	nodes, times := slices.Sorted(maps.Keys(sweeps)), spread.TimelineOf(a.h)
+	var gravest spread.Finding
 	for k, send := range last {
 		if send == none {
 			continue
@@ -142,14 +145,29 @@ func (a *analysis) judgeReach() {
 		reached := func(node string) bool { return sweeps[node][int32(k)].next > a.items[send].offset }
 		served := slices.ContainsFunc(nodes, reached)
 		for _, node := range nodes {
-			if s := sweeps[node][int32(k)]; !reached(node) && !(served && s.refused) {
-				a.Vacuous(fmt.Sprintf("the final polls of key %s at %s stopped before offset %d, although %s. That message is lost, or the log needs a longer --recovery",
-					a.keys[k].name, cmp.Or(node, "its node"), s.next, a.tell(send)))
-				return
+			s := sweeps[node][int32(k)]
+			if reached(node) || served && s.refused {
+				continue
+			}
+			why := fmt.Sprintf("the final polls of key %s at %s stopped before offset %d, and lack %s: %s. ",
+				a.keys[k].name, cmp.Or(node, "its node"), s.next, plural.Count(a.messagesFrom(int32(k), s.next), "message"), a.tell(send))
+			if s.inVain > a.calls[a.items[send].call].op {
+				gravest = spread.Gravest(gravest, times.AtEnd(why+"The log has lost its end, or hangs, or needs a longer --recovery"))
+			} else {
+				gravest = spread.Gravest(gravest, spread.TooLittle(why+"No final poll there asked for the rest"))
 			}
 		}
 	}
-	a.Looked("final polls of every key, from its start to its last acknowledged message")
+	if gravest.Report(a); gravest.Why == "" {
+		a.Looked("final polls of every key, from its start to its last acknowledged message")
+	}
+}
+
+// messagesFrom returns the number of offsets from one on at which the log of the key k is known to have a message.
+func (a *analysis) messagesFrom(k int32, offset int64) int {
+	log := a.slots[a.keys[k].log.from:a.keys[k].log.to]
+	n, _ := slices.BinarySearchFunc(log, offset, func(s slot, offset int64) int { return cmp.Compare(s.offset, offset) })
+	return len(log) - n
 }
 
 // finalSweeps returns the sweeps by node and key.
@@ -167,7 +185,9 @@ func (a *analysis) finalSweeps() map[string]map[int32]sweep {
 		s, log := sweeps[node][f.key], a.keys[f.key].log
 		s.refused = c.outcome == histories.Fail && a.h.Error(int(c.op)) == records.NotLeader
 		returned := c.outcome == histories.OK && f.items.from < f.items.to && log.from < log.to
-		if returned && f.from <= max(s.next, a.slots[log.from].offset) {
+		if s.inVain = 0; !returned {
+			s.inVain = c.op
+		} else if f.from <= max(s.next, a.slots[log.from].offset) {
 			s.next = max(s.next, a.items[f.items.to-1].offset+1)
 		}
 		sweeps[node][f.key] = s

@@ -19,6 +19,8 @@ func fetchOps(from int, result, fields string) string {
 func TestFetches(t *testing.T) {
 	const sent, both, atN1, atN2 = `0 ok send [["send",1,[3,"a"]],["send",1,[5,"b"]]];`, `[[3,"a"],[5,"b"]]`, `"final":true "node":"n1"`, `"final":true "node":"n2"`
 	all := sent + fetchOps(0, both, "")
+	// A poll proves the commit of a transaction whose message for key 1 is in no poll.
+	const inDoubt, proof = `3 invoke txn [["send",1,"x"],["send",2,"y"]]; 3 info txn [["send",1,"x"],["send",2,"y"]];`, `2 ok poll [["poll",{"2":[[0,"y"]]}]];`
 	failure := func(err string) string {
 		return `1 invoke poll [["poll",1,0]] ` + atN2 + `; 1 fail poll [["poll",1,0]] "error":"` + err + `" ` + atN2 + ";"
 	}
@@ -30,15 +32,18 @@ func TestFetches(t *testing.T) {
 		{"an abort", sent + `1 invoke txn [["poll",1,0],["send",1,"c"],["abort"]]; 1 fail txn [["poll",1,0],["send",1,"c"],["abort"]];` +
 			fetchOps(0, `[[3,"a"],[5,"b"],[6,"c"]]`, ""), "invalid G1a"},
 		{"final fetches in two parts", sent + fetchOps(0, `[[3,"a"]]`, atN1) + fetchOps(4, `[]`, atN1) + fetchOps(4, `[[5,"b"]]`, atN1), "valid"},
-		{"final fetches that miss the end", all + fetchOps(0, `[[3,"a"]]`, atN1) + fetchOps(4, `[]`, atN1), "vacuous"},
+		{"final fetches that miss the end", all + fetchOps(0, `[[3,"a"]]`, atN1) + fetchOps(4, `[]`, atN1), "unknown"},
 		{"final fetches that miss the start", all + fetchOps(4, `[[5,"b"]]`, atN1), "vacuous"},
-		{"an empty final fetch proves no loss", sent + fetchOps(0, `[[3,"a"]]`, "") + fetchOps(0, `[]`, atN1), "vacuous (unseen)"},
+		{"an empty final fetch proves no loss", sent + fetchOps(0, `[[3,"a"]]`, "") + fetchOps(0, `[]`, atN1), "unknown (unseen)"},
 		{"final fetches that miss a key", all + `0 ok send [["send",2,[0,"a"]]]; 2 ok poll [["poll",{"2":[[0,"a"]]}]];` + fetchOps(0, both, atN1), "vacuous"},
-		{"a node that lags", sent + fetchOps(0, both, atN1) + fetchOps(0, `[]`, atN2), "vacuous"},
-		{"a node that fails", sent + fetchOps(0, both, atN1) + failure("timeout"), "vacuous"},
+		{"a node that lags", sent + fetchOps(0, both, atN1) + fetchOps(0, `[]`, atN2), "unknown"},
+		{"a node that fails", sent + fetchOps(0, both, atN1) + failure("timeout"), "unknown"},
 		{"a follower", sent + fetchOps(0, both, atN1) + failure("not-leader"), "valid"},
-		{"only a follower", all + failure("not-leader"), "vacuous"},
+		{"only a follower", all + failure("not-leader"), "unknown"},
 		{"a final send after a lost end", sent + `2 ok send [["send",1,[4,"z"]]] "final":true;` + fetchOps(0, `[[3,"a"],[4,"z"]]`, atN1), "invalid nonmonotonic-send (int-send-skip) (unseen)"},
+		{"a torn transaction of unknown outcome", inDoubt + proof + sent + fetchOps(0, both, atN1), "invalid lost-write"},
+		{"its commit may follow the other sends", inDoubt + sent + proof + fetchOps(0, both, atN1), "unknown (unseen)"},
+		{"no final fetch looks for it", inDoubt + proof + all, "valid (unseen)"},
 		{"no invocation", sent + `1 ok poll [["poll",1,[]]];`, "unknown"},
 		{"another key", sent + `1 invoke poll [["poll",2,0]]; 1 ok poll [["poll",1,[]]];`, "unknown"},
 		{"no result", sent + `1 invoke poll [["poll",1,0]]; 1 ok poll [];`, "unknown"},

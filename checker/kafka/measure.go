@@ -29,7 +29,7 @@ func (a *analysis) measure() {
 	}
 	a.Stats["keys"], a.Stats["sent"], a.Stats["acknowledged"], a.Stats["polled"] = len(a.keys), sent, acknowledged, polled
 	a.Undecided(reason.Independent(a.Stats, refusal.Aborted(a.h)))
-	a.Vacuous(a.stalled())
+	a.stalled().Report(a)
 	if polled == 0 {
 		a.Vacuous("no successful poll returned a message that was sent")
 	}
@@ -38,9 +38,9 @@ func (a *analysis) measure() {
 	a.measureRepeats()
 }
 
-// stalled returns the reason for a vacuous verdict if polls have ceased to return new messages, and else "".
+// stalled returns a Finding if polls have ceased to return new messages.
 // A subscriber may have no keys, so its node is not judged by itself.
-func (a *analysis) stalled() string {
+func (a *analysis) stalled() spread.Finding {
 	subscribes := slices.ContainsFunc(a.calls, func(c call) bool { return c.verb == subscribe })
 	rest := a.calls
 	reached := map[string][]int64{} // by node and key: the offset after the greatest that was polled

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // judgeUnpolled reports committed messages that no committed call polled.
@@ -23,6 +25,7 @@ import (
 func (a *analysis) judgeUnpolled() {
 	furthest, successors := a.furthest(), a.findSuccessors()
 	finals, marked, attempted := a.finalPolls()
+	latest := a.latestFinallyPolled()
 	var pending []int32 // unseen messages that a later poll might have returned
 	proven := false
 	blank := slices.IndexFunc(a.calls, func(c call) bool { return c.blank && c.outcome == histories.OK })
@@ -37,11 +40,15 @@ func (a *analysis) judgeUnpolled() {
 		far, final := furthest[m.key], finals[m.key]
 		var w witness
 		later := int32(none) // a poll that passed the message
+		overtaken := false   // only the times of the sends show that
 		switch {
 		case m.last != none && far != nil && a.items[m.last].offset <= a.items[far.first].offset:
 			later, w = far.poll, a.witness(m.send, m.last, far.poll, far.first)
 		case successors[n].inLog != none:
 			later = a.messages[a.items[successors[n].inLog].message].poll
+			w = a.witness(m.send, later)
+		case m.last == none && !cutShort && latest[m.key] != none && a.sentAfterCommit(latest[m.key], sender):
+			later, overtaken = latest[m.key], true
 			w = a.witness(m.send, later)
 		}
 		taker := blind.taker(m, math.MaxInt32)
@@ -62,7 +69,11 @@ func (a *analysis) judgeUnpolled() {
 				w.calls = append(w.calls, final.assign, final.poll)
 			}
 			why := func() string {
-				return fmt.Sprintf("%s, and no successful poll returned it, although %s", a.tell(m.send), a.tell(later))
+				clause := fmt.Sprintf("%s, and no successful poll returned it, although %s", a.tell(m.send), a.tell(later))
+				if overtaken {
+					clause += ", which was sent after the commit" + a.tellProof(sender)
+				}
+				return clause
 			}
 			a.report("lost-write", m.key, w, why)
 			if acknowledged {
@@ -92,13 +103,14 @@ func (a *analysis) judgeUnpolled() {
 		return
 	}
 	a.Skipped("whether the last messages can be polled: no final poll reached the end of their keys")
+	a.judgePending(pending)
 	switch {
 	case blank != none:
 		a.Vacuous(fmt.Sprintf(`committed messages were never polled, but the result of the poll op %d was not recorded: want ["poll",{key:[[offset,value],…]}]`, a.calls[blank].op))
 	case doubt != "":
 		a.Vacuous(doubt)
 	case attempted:
-		a.Vacuous("committed messages were never polled, and the final polls failed or were still catching up")
+		a.Vacuous(a.tellPending(pending) + ". No final poll reached the end of that key afterwards")
 	}
 	if !proven {
 		a.Permit("unseen")
@@ -106,6 +118,51 @@ func (a *analysis) judgeUnpolled() {
 			a.reportUnseen(send, successors[a.items[send].message])
 		}
 	}
+}
+
+// latestFinallyPolled returns for each key an item of a successful final poll, or none. Of all such items, its
+// message's send began last.
+func (a *analysis) latestFinallyPolled() []int32 {
+	latest := slices.Repeat([]int32{none}, len(a.keys))
+	for i, it := range a.items {
+		c, sender := &a.calls[it.call], a.sender(it.message)
+		if it.send || sender == nil || c.outcome != histories.OK || !a.h.Final(int(c.op)) {
+			continue
+		}
+		if before := latest[it.key]; before == none || sender.begin > a.sender(a.items[before].message).begin {
+			latest[it.key] = int32(i)
+		}
+	}
+	return latest
+}
+
+// sentAfterCommit reports whether the message of item i was sent after a poll had proven the commit of c. It then follows
+// all messages of c in its log, although a call of unknown outcome does not tell their offsets.
+func (a *analysis) sentAfterCommit(i int32, c *call) bool {
+	return c.proof != none && a.provenBy(c, a.sender(a.items[i].message).begin)
+}
+
+// judgePending reports a standstill if final fetches lack messages of transactions that only a poll has shown to be committed.
+// That proves no loss, since such a transaction may have committed between two fetches. judgeReach covers acknowledged messages.
+func (a *analysis) judgePending(pending []int32) {
+	swept := map[int32]bool{} // by key
+	for _, f := range a.fetches {
+		c := &a.calls[f.call]
+		swept[f.key] = swept[f.key] || c.outcome == histories.OK && a.h.Final(int(c.op))
+	}
+	torn := slices.DeleteFunc(slices.Clone(pending), func(send int32) bool {
+		return a.calls[a.items[send].call].outcome == histories.OK || !swept[a.items[send].key]
+	})
+	if len(torn) > 0 {
+		spread.TimelineOf(a.h).AtEnd(a.tellPending(torn) + ". Either it is torn, or it committed during the final polls").Report(a)
+	}
+}
+
+// tellPending returns a sentence about the sends of messages that were never polled.
+func (a *analysis) tellPending(sends []int32) string {
+	it := a.items[sends[0]]
+	return fmt.Sprintf("no successful poll returned %s. For example, %s to key %s%s",
+		plural.Count(len(sends), "committed message"), a.tell(sends[0]), a.keys[it.key].name, a.tellProof(&a.calls[it.call]))
 }
 
 // successors are later sends with the same call and key as a message, whose own messages a committed call polled.

@@ -37,7 +37,7 @@ func (k container) model(init []string) Model[string, ObjectCall] {
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,
 		queries:       spread.Reads(k.take),
-		stalled:       func(h histories.History) string { return spread.SplitQueue(h, k.put, k.take) },
+		stalled:       func(h histories.History) spread.Finding { return spread.SplitQueue(h, k.put, k.take) },
 		guessInit:     func(part []span[ObjectCall]) json.RawMessage { return list(neverPut(part, k.put)) },
 		withInit: func(raw json.RawMessage) (Model[string, ObjectCall], error) {
 			var held []string

@@ -130,7 +130,7 @@ func linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		f.Stats["model"] = m.Name
 		m.queries.Weigh(f, h)
 		if m.stalled != nil {
-			f.Vacuous(m.stalled(h))
+			m.stalled(h).Report(f)
 		}
 		if m.note != nil {
 			m.note(f)

@@ -62,9 +62,9 @@ type Model[S comparable, C any] struct {
 	// queries are the calls without whose answers a history shows too little.
 	queries spread.Queries
 
-	// stalled returns the reason for a vacuous verdict if the store has stopped working in a way
-	// that the model allows, and else "". It may be nil.
-	stalled func(histories.History) string
+	// stalled returns a finding if the store has stopped working in a way that the model
+	// allows. It may be nil.
+	stalled func(histories.History) spread.Finding
 
 	// readings returns the models for a history whose results can be read in several ways. The first one under
 	// which the history is not invalid gives the result, or else the last one. It may be nil.

@@ -180,32 +180,40 @@ type missingJob struct {
 	read int
 }
 
-// missing returns the acknowledged jobs that some node's last read lacks, if that read is overdue. waiting is the
-// number of the other jobs that the last read of all lacks.
+// missing returns the acknowledged jobs that the last reads of some node lack, if such a read is overdue. waiting is the
+// number of the other jobs that may still finish: the last reads of all lack them, or the last final read of some node does.
 func (l *jobList) missing(acknowledged []int32) (overdue []missingJob, waiting int) {
-	lackedBy, finished, asked := map[int32]int{}, map[int32]bool{}, map[string]bool{}
+	lackedBy, finished, awaited := map[int32]int{}, map[int32]bool{}, map[int32]bool{}
+	last, lastAt := 0, map[string]int{} // invocations
+	for _, r := range l.reads {
+		last, lastAt[l.h.Node(r.begin)] = max(last, r.begin), max(lastAt[l.h.Node(r.begin)], r.begin)
+	}
 	var has number.Marks
-	for nth, r := range slices.SortedFunc(slices.Values(l.reads), func(a, b setRead) int { return cmp.Compare(b.begin, a.begin) }) {
-		if asked[l.h.Node(r.begin)] {
+	for _, r := range l.reads {
+		node := l.h.Node(r.begin)
+		if r.end < lastAt[node] {
 			continue
 		}
-		asked[l.h.Node(r.begin)] = true
 		has.Empty(len(l.ids.Texts))
 		for _, id := range r.ids {
 			has.Set(id)
 		}
 		for _, id := range acknowledged {
-			if has.Has(id) && nth == 0 {
-				finished[id] = true
-			} else if !has.Has(id) && r.final && l.adds[id].end < r.begin {
+			switch {
+			case has.Has(id):
+				finished[id] = finished[id] || r.end >= last
+			case l.adds[id].end > r.begin:
+			case r.final:
 				lackedBy[id] = max(lackedBy[id], r.end)
+			case l.h.Final(r.begin) && !l.resigned[node]:
+				awaited[id] = true
 			}
 		}
 	}
 	for _, id := range acknowledged {
 		if read, lacked := lackedBy[id]; lacked {
 			overdue = append(overdue, missingJob{id, read})
-		} else if !finished[id] {
+		} else if !finished[id] || awaited[id] {
 			waiting++
 		}
 	}

@@ -57,7 +57,7 @@ func jobHistory(t *testing.T, calls []jobCall) histories.History {
 }
 
 // jobsByDefinition returns the kinds of anomalies under exactly-once. complete reports whether some job was
-// acknowledged, and neither the last read nor a node's last overdue read lacks such a job.
+// acknowledged, and neither the last read nor a node's last final read lacks such a job.
 func jobsByDefinition(calls []jobCall) (kinds []string, complete bool) {
 	found := map[string]bool{}
 	var acknowledged, waiting, missing, probed, probeMissing, probeFinished bool
@@ -75,6 +75,8 @@ func jobsByDefinition(calls []jobCall) (kinds []string, complete bool) {
 			switch {
 			case times == 0 && owed && job < i && last && read.overdue:
 				missing, probeMissing = true, probeMissing || probe
+			case times == 0 && owed && job < i && last && read.final:
+				waiting = true
 			case times == 0 || seen:
 			case submit.read || job > i:
 				found["unexpected"] = true

@@ -85,7 +85,7 @@ func Session(o SessionOptions) checker.Checker {
 		if err := s.judge(ctx); err != nil {
 			return s.Unknown(err)
 		}
-		s.Vacuous(s.shape().Stalled(h))
+		s.shape().Stalled(h).Report(s)
 		s.Vacuous(spread.Reads("read").Unserved(h))
 		s.conclude()
 		return s.Result()

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
+	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
@@ -82,7 +83,7 @@ func setFrom(o initial.Option) checker.Checker {
 		f.Stats["attempts"], f.Stats["acknowledged"], f.Stats["recovered"], f.Stats["read"] = attempts, acknowledged, recovered, read
 		f.Vacuous(spread.Reads("read").Unserved(h))
 		if unjudged {
-			f.Vacuous(spread.Collections(h, "add", "read").From(o.Init).Stalled(h))
+			spread.Collections(h, "add", "read").From(o.Init).Stalled(h).Report(f)
 		}
 		if attempts == 0 {
 			f.Vacuous("nothing was added")
@@ -219,6 +220,8 @@ type setHistory struct {
 	// unfinished means that final reads are missing: all of them were unanswered, or the history was cut
 	// short before them. The last read then proves no loss.
 	unfinished bool
+	// resigned has the nodes whose last final read was left to another node. No further read asks them for missing elements.
+	resigned map[string]bool
 }
 
 // addCall is one call of add: its element, and the op that names it.
@@ -311,14 +314,16 @@ func readSets(ctx context.Context, f *witness.Findings, h histories.History, add
 		}
 		s := byKey[h.KeyID(begin)]
 		if s == nil {
-			s = &setHistory{key: display.Name(string(h.Key(begin))), failed: map[int32]setAdd{}}
+			s = &setHistory{key: display.Name(string(h.Key(begin))), failed: map[int32]setAdd{}, resigned: map[string]bool{}}
 			byKey[h.KeyID(begin)] = s
 			sets = append(sets, s)
 			for _, e := range init.Elements(h.Key(begin)) {
 				s.add(s.id(e), setAdd{initial.Op, initial.Op, histories.OK})
 			}
 		}
-		s.unfinished = s.unfinished || name == "read" && h.Final(begin)
+		if name == "read" && h.Final(begin) {
+			s.unfinished, s.resigned[h.Node(begin)] = true, c.Outcome == histories.Fail && h.Error(end) == records.NotLeader
+		}
 		switch {
 		case name == add:
 			value := h.Value(begin)

@@ -18,7 +18,6 @@ import (
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/fact"
 	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/reason"
 )
 
 // SetFullOptions says when reads must return an element that was added.
@@ -48,11 +47,12 @@ type SetFullOptions struct {
 // Without the option Linearizable, stale elements do not affect the verdict. The verdict
 // is Vacuous if no element was in all reads of its set from some time on.
 //
-// A final read whose invocation has "overdue":false is provisional. If the last read that lacks an
-// element is such a read, the verdict is Unknown.
+// After all faults have ended, the final reads of each node count by themselves: what they lack is
+// lost, even if other nodes return it. A final read whose invocation has "overdue":false is provisional.
+// If a node's last read lacks an element and is provisional, the verdict is Unknown.
 //
-// This is Jepsen's checker set-full with two differences. Jepsen's accepts revived
-// elements and, because of a bug, never reports duplicates.
+// This is Jepsen's checker set-full with three differences. Jepsen's accepts revived
+// elements, knows no final reads and, because of a bug, never reports duplicates.
 func SetFull(o SetFullOptions) checker.Checker { return setFullFrom(setFullFlags{SetFullOptions: o}) }
 
 // setFullFlags are the options of the checker set-full, as --option names them.
@@ -76,26 +76,25 @@ func setFullFrom(o setFullFlags) checker.Checker {
 		times := spread.TimelineOf(h)
 		for _, s := range sets {
 			f.Key = s.key
-			t := timelines{Findings: f, setHistory: *s, h: h, settles: o.Settles, outcomes: &sum}
+			t := timelines{Findings: f, setHistory: *s, h: h, times: times, settles: o.Settles, linearizable: o.Linearizable, outcomes: &sum}
 			if o.Settles && !slices.ContainsFunc(s.reads, func(r setRead) bool { return h.Final(r.begin) }) {
 				f.Skipped(display.Object(s.key) + "lost elements: there was no final read")
 			}
 			t.unfinished = s.unfinished && !o.Linearizable
 			t.content()
 			if !o.Linearizable {
-				t.endAtDeadline()
+				t.findGaps()
 			}
 			t.last()
 			t.judge()
-			t.judgeDivergence(times)
 		}
 		sum.reportLate()
 		sum.report(f.Stats)
-		if !o.Linearizable {
-			f.Vacuous(spread.Collections(h, "add", "read").From(o.Init).Stalled(h))
-		}
 		if sum.stable == 0 {
 			f.Vacuous("no element stayed until the last read")
+		}
+		if !o.Linearizable {
+			spread.Collections(h, "add", "read").From(o.Init).Stalled(h).Report(f)
 		}
 		return f.Result()
 	})
@@ -148,15 +147,16 @@ func (s *outcomes) report(stats map[string]any) {
 type timelines struct {
 	*witness.Findings
 	setHistory
-	h       histories.History
-	settles bool
+	h                     histories.History
+	times                 spread.Timeline
+	settles, linearizable bool
 	*outcomes
-	later   []setRead // the reads after the deadline, which reads then lacks
-	place   []int32   // for each id: position of the element in setHistory.order; -1 if it was not added
-	known   []int     // for each element: first op that proves that it was added; Never if there is none
-	present []int     // for each element: last read that returned it, as an index in reads
-	absent  []int     // for each element: last read that lacked it although its add had begun
-	flicker []int     // for each element: how often a read lacked it after an earlier one had returned it
+	finalGaps
+	place   []int32 // for each id: position of the element in setHistory.order; -1 if it was not added
+	known   []int   // for each element: first op that proves that it was added; Never if there is none
+	present []int   // for each element: last read that returned it, as an index in reads
+	absent  []int   // for each element: last read that lacked it although its add had begun
+	flicker []int   // for each element: how often a read lacked it after an earlier one had returned it
 }
 
 // content reports duplicates and elements that were not added. It also finds out when
@@ -276,14 +276,31 @@ func (t *timelines) judge() {
 		return t.reads[read].begin
 	}
 	lastReads := t.lastReads()
+	var awaited []int // for each element that may still come, a read that lacks it
+	firstAwaited := 0
 	for i, id := range t.order {
 		t.flickers += t.flicker[i]
 		there, gone := begin(t.present[i]), begin(t.absent[i])
 		known := t.known[i]
-		name := t.ids.Texts[id]
 		missing := known != histories.Never && gone != noRead && there < gone && known < gone && (!t.settles || t.h.Final(gone))
+		lacking := noRead // a provisional read
+		if t.heldUntil != nil {
+			missing, lacking = missing && t.heldUntil[i] < gone, t.awaited[i] // a read that overlaps the last one is no earlier
+		}
+		if missing && catchup.Provisional(t.h, gone) {
+			if missing = false; t.isAwaited(i) {
+				lacking = t.absent[i]
+			}
+		}
 		switch {
-		case there != noRead && gone < there:
+		case t.gaps != nil && t.gaps[i].read != noRead:
+			t.reportLost(i, t.gaps[i])
+		case lacking != noRead:
+			if t.unread++; awaited == nil {
+				firstAwaited = i
+			}
+			awaited = append(awaited, lacking)
+		case there != noRead && gone < there || t.heldUntil != nil && gone < t.heldUntil[i]:
 			t.stable++
 			latency := t.latency(gone, known)
 			if t.stableLatency = append(t.stableLatency, latency); latency == 0 {
@@ -291,17 +308,17 @@ func (t *timelines) judge() {
 			}
 			t.stale++
 			t.reportStale(i, lastReads)
-		case missing && catchup.Provisional(t.h, gone):
-			t.unread++
-			t.Undecided(reason.Independent(t.Stats, fmt.Sprintf("%sop %d lacks %s%s", display.Object(t.key), t.reads[t.absent[i]].end, name, catchup.Advice("--timeout"))))
 		case missing && t.unfinished:
 			t.unread++
 			t.Undecided(t.possiblyLost(id, t.reads[t.absent[i]].end))
 		case missing:
-			t.reportLost(i, t.latency(there, known))
+			t.reportLost(i, gap{read: t.absent[i], arrival: noRead})
 		default:
 			t.unread++
 		}
+	}
+	if awaited != nil {
+		t.reportAwaited(awaited, firstAwaited)
 	}
 	t.elements += len(t.order)
 	t.readsAll += len(t.reads)
@@ -314,7 +331,10 @@ func (t *timelines) reportStale(i int, lastReads map[string]int) {
 	name, node := t.ids.Texts[id], t.h.Node(lacking.begin)
 	proof := t.Only(name, t.adds[id].begin, t.reads[t.present[i]].begin).With(fact.Missing.Is(fact.Text(name)))
 	fate := "later reads return it"
-	if node != "" && t.h.Final(lacking.begin) && lastReads[node] == lacking.begin {
+	switch {
+	case t.reads[t.present[i]].begin < lacking.begin:
+		fate = "a concurrent read returns it"
+	case t.linearizable && node != "" && t.h.Final(lacking.begin) && lastReads[node] == lacking.begin:
 		proof, fate = proof.With(fact.LostAtNode.Holds()), "it is lost at "+node+", since only other nodes return it later"
 	}
 	t.Reportf("stale", []int{known, lacking.end}, proof, "op %d lacks %s, %s; %s", lacking.end, name, t.evidence(known), fate)

@@ -103,7 +103,7 @@ func stalenessFrom(o stalenessFlags) checker.Checker {
 			}
 			s.judge(r)
 		}
-		s.Vacuous(spread.Registers(h).From(o.Init).Stalled(h))
+		spread.Registers(h).From(o.Init).Stalled(h).Report(s)
 		s.Vacuous(spread.Reads("read").Unserved(h))
 		s.summarize()
 		return s.Result()

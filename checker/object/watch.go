@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/plural"
 	"github.com/torture-harness/torture/internal/reason"
 	"github.com/torture-harness/torture/internal/refusal"
 )
@@ -35,7 +36,8 @@ import (
 // The watch {"after":12,"prefix":"k"} follows all keys with that prefix, and each of its changes has a
 // "key". If a history has such a watch or a compaction, all keys share one sequence of revisions.
 //
-// The verdict is Vacuous unless watches reach the last acknowledged write of each key.
+// The verdict is Vacuous unless watches reach the last acknowledged write of each key. It is Unknown if
+// the final watches of a node stop short of that write, although all faults have ended.
 // docs/reference/generated/checkers.md#watch lists the anomalies.
 //
 // A change is known if its write was acknowledged, or if any watch returned it. No watch may skip a known
@@ -56,7 +58,7 @@ func Watch() checker.Checker {
 		if err != nil {
 			return f.Unknown(err)
 		}
-		var total watchTotals
+		total := watchTotals{times: spread.TimelineOf(h)}
 		for _, feed := range feeds {
 			if ctx.Err() != nil {
 				return f.Unknown(ctx.Err())
@@ -82,14 +84,16 @@ func declareWatch() checker.Declaration {
 
 // watchTotals sums up all keys.
 type watchTotals struct {
+	times             spread.Timeline
 	writes, unwatched int // acknowledged writes, and those that no watch returned
 	changes, progress int // events that watches returned
 	// hanging and unreached say why watches fell short of the last acknowledged write of a key.
-	hanging, unreached string
-	excused            []string // nodes that refused the final watches of a key as compacted
-	discarded          bool     // a client compacted the last change of a key, which no watch had returned
-	sawDelete          bool     // a watch returned a delete
-	shared             bool     // the revisions of several keys were compared
+	hanging   spread.Finding
+	unreached string
+	excused   []string // nodes that refused the final watches of a key as compacted
+	discarded bool     // a client compacted the last change of a key, which no watch had returned
+	sawDelete bool     // a watch returned a delete
+	shared    bool     // the revisions of several keys were compared
 
 	retained []histories.Span // see feed.retained
 }
@@ -112,13 +116,15 @@ func (c watchTotals) conclude(f *witness.Findings) {
 	if c.progress > 0 {
 		f.Looked("whether a watch delivers all earlier changes before a progress event")
 	}
+	c.hanging.Report(f)
 	switch {
 	case c.writes == 0:
 		f.Vacuous("no write succeeded")
 	case c.changes == 0:
 		f.Vacuous("no watch returned a change")
-	case c.hanging != "" || c.unreached != "":
-		f.Vacuous(cmp.Or(c.hanging, c.unreached)) // a stream that hangs keeps its watcher from other keys
+	case c.hanging.Why != "": // a stream that hangs keeps its watcher from other keys
+	case c.unreached != "":
+		f.Vacuous(c.unreached)
 	default:
 		f.Looked("watches up to the last acknowledged write")
 	}
@@ -160,7 +166,7 @@ func (d *feed) judge(total *watchTotals) {
 	}
 	for _, k := range d.keys {
 		for _, read := range k.reads {
-			d.judgeRead(k, read)
+			d.judgeRead(k, read, total.times)
 		}
 		total.addReach(k)
 	}
@@ -169,8 +175,9 @@ func (d *feed) judge(total *watchTotals) {
 }
 
 // judgeRead reports a final read that returned an older value than a change which was known before,
-// or a value that no write explains. Of a node's reads with the marks of package catchup, only the last must be up to date.
-func (d *feed) judgeRead(k *watchedKey, read histories.Span) {
+// or a value that no write explains. Of a node's reads with the marks of package catchup, only the last must be up to date,
+// and an overdue one that is the last before a test request.
+func (d *feed) judgeRead(k *watchedKey, read histories.Span, times spread.Timeline) {
 	known, ok := k.greatestBefore(read.Begin)
 	if !ok {
 		return
@@ -186,8 +193,9 @@ func (d *feed) judgeRead(k *watchedKey, read histories.Span) {
 	}
 	isLast, late := true, ""
 	for _, later := range k.reads {
-		if later.Begin > read.Begin && d.h.Node(later.Begin) == d.h.Node(read.Begin) && catchup.Marked(d.h, later.Begin) {
-			if isLast = false; late == "" && !k.predates(jsontext.Text(d.h.Value(later.End)), known) {
+		if later.Begin > read.End && d.h.Node(later.Begin) == d.h.Node(read.Begin) && catchup.Marked(d.h, later.Begin) {
+			afterTests := times.TestsBefore(later.Begin) > times.TestsBefore(read.Begin)
+			if isLast = isLast && afterTests && catchup.IsOverdue(d.h, read.Begin); late == "" && !k.predates(jsontext.Text(d.h.Value(later.End)), known) {
 				late = cameLate(d.h, read.End, later.End)
 			}
 		}
@@ -375,7 +383,7 @@ func (c *watchTotals) addReach(k *watchedKey) {
 	if k.acknowledged < 2 { // a watch needs a revision at which to begin
 		return
 	}
-	c.hanging = cmp.Or(c.hanging, k.hanging(), k.refusing())
+	c.hanging = spread.Gravest(c.hanging, k.hanging(c.times), c.times.AtEnd(k.refusing()))
 	c.excused = append(c.excused, k.excused()...)
 	switch {
 	case k.watched[k.last.value]:
@@ -387,13 +395,25 @@ func (c *watchTotals) addReach(k *watchedKey) {
 	}
 }
 
-// hanging returns a sentence about a node whose final watches ended before the last write, or "".
-func (k *watchedKey) hanging() string {
+// hanging returns a finding about a node whose final watches ended before the last write. Its stream stands still if the
+// last of them followed that write, and got no further.
+func (k *watchedKey) hanging(times spread.Timeline) (gravest spread.Finding) {
 	for _, node := range slices.Sorted(maps.Keys(k.finals)) {
-		if w := k.finals[node]; w.reach < k.last.revision {
-			return fmt.Sprintf("%sthe final watches%s ended at revision %d (op %d), but the last acknowledged write has revision %d (op %d). "+
-				"Either the stream hangs, or it needs a longer --recovery", display.Object(k.name()), spread.At(node), w.reach, w.op, k.last.revision, k.last.op)
+		w := k.finals[node]
+		if w.reach >= k.last.revision {
+			continue
+		}
+		first, _ := slices.BinarySearch(k.revisions, w.reach+1)
+		why := fmt.Sprintf("%sthe final watches%s ended at revision %d (op %d), and lack %s: the last acknowledged write has revision %d (op %d). ",
+			display.Object(k.name()), spread.At(node), w.reach, w.op, plural.Count(len(k.revisions)-first, "change"), k.last.revision, k.last.op)
+		switch {
+		case w.op < k.last.op:
+			gravest = spread.Gravest(gravest, spread.TooLittle(why+"No watch followed it there"))
+		case w.advanced:
+			gravest = spread.Gravest(gravest, times.CatchingUp(why+"The stream was still catching up: raise --recovery or lower --rate"))
+		default:
+			gravest = spread.Gravest(gravest, times.AtEnd(why+"Either the stream hangs, or it needs a longer --recovery"))
 		}
 	}
-	return ""
+	return gravest
 }

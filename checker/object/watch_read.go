@@ -46,9 +46,10 @@ func (a feedAnswer) hasChange() bool {
 
 // A finalWatch is the last final watch of a key at a node.
 type finalWatch struct {
-	op      int
-	reach   int64
-	stalled bool // the node has answered a watch from reach on without an event
+	op       int
+	reach    int64
+	advanced bool // it has got beyond the revision that it named
+	stalled  bool // the node has answered a watch from reach on without an event
 }
 
 // watchRefusals are the errors of a node that need not serve a watch.
@@ -224,9 +225,10 @@ func (k *watchedKey) noteFinal(c histories.Span, a feedAnswer, refused bool) {
 	last := k.finals[node]
 	continues := last.reach == a.after
 	switch {
+	case c.Begin < last.op && last.reach < a.reach() && !refused: // of two watches that overlap, the one that is behind counts
 	case !refused:
 		stalled := a.reach() == a.after && (c.Outcome == histories.OK || continues && last.stalled)
-		k.finals[node] = finalWatch{a.op, a.reach(), stalled}
+		k.finals[node] = finalWatch{a.op, a.reach(), a.reach() > a.after, stalled}
 	case continues && !last.stalled:
 		delete(k.finals, node)
 	}

@@ -261,7 +261,7 @@ func TestWatchAgreesWithItsDefinition(t *testing.T) {
 		h := checkertest.History(t, ops)
 		result := Watch().Check(t.Context(), h)
 		want := naiveWatch(h)
-		if got := checkertest.Kinds(result); !slices.Equal(got, want) || result.Verdict == checker.Unknown || errs == 0 && len(got) > 0 {
+		if got := checkertest.Kinds(result); !slices.Equal(got, want) || result.Verdict == checker.Unknown && !strings.Contains(result.Why, "the final watches") || errs == 0 && len(got) > 0 {
 			t.Fatalf("%v %s: got %q, want %q%s", result.Verdict, result.Why, got, want, checkertest.Show(h))
 		}
 		seen[result.Verdict.String()]++
@@ -313,9 +313,11 @@ func TestWatchVerdicts(t *testing.T) {
 		writes + `watch 0 → []`:                                 "vacuous: no watch returned a change",
 		writes + `watch 0 → [{"revision":5,"value":1}]`:         "vacuous: no watch returned the last acknowledged write, which has revision 7 (op 3)",
 		watched + `n1!watch 7 → []; n2!watch 0 → ` + both:       "valid",
-		watched + `n1!watch 7 → []; n2!watch 5 → []`:            "vacuous: the final watches at n2 ended at revision 5 (op 9), but the last acknowledged write has revision 7",
-		watched + `n1!watch 7 → []; n1!watch 5 → unreachable`:   "vacuous: the final watches at n1 ended at revision 5",
+		watched + `n1!watch 7 → []; n2!watch 5 → []`:            "unknown: the final watches at n2 ended at revision 5 (op 9), and lack 1 change: the last acknowledged write has revision 7",
+		watched + `n1!watch 7 → []; n1!watch 5 → unreachable`:   "unknown: the final watches at n1 ended at revision 5",
 		watched + `n1!watch 7 → []; n1!watch 5 → compacted`:     "valid",
+		writes + `n1!watch 0 → []`:                              "unknown: the final watches at n1 ended at revision 0 (op 5), and lack 2 changes",
+		watched + `n1!watch 7 → []; write 3 → 9`:                "vacuous: the final watches at n1 ended at revision 7",
 		watched + `n1!watch 5 → not-leader`:                     "valid",
 		watched + `watch 7 → [{"progress":6}]`:                  "valid",
 		`write 1 → full; ` + writes + `watch 0 → ` + both:       "valid",
@@ -343,11 +345,11 @@ func TestRefusalExcusesOnlyTheFinalWatchThatItContinues(t *testing.T) {
 		{`n1!watch 5 → unreachable; n1!watch 5 → compacted`, "valid", true},
 		{`n1!watch 5 → unreachable; n1!watch 5 → not-leader`, "valid", false},
 		{`n1!watch 0 → [{"revision":5,"value":1}]; n1!watch 5 → compacted`, "valid", true},
-		{`n1!watch 5 → []; n1!watch 5 → compacted`, "vacuous", false},
-		{`n1!watch 5 → []; n1!watch 5 → unreachable; n1!watch 5 → compacted`, "vacuous", false},
-		{`n1!watch 5 → unreachable; n1!watch 0 → compacted`, "vacuous", false},
-		{`n1!watch 5 → unreachable; n2!watch 5 → compacted`, "vacuous", true},
-		{`n1!watch 5 → compacted; n1!watch 5 → []`, "vacuous", false},
+		{`n1!watch 5 → []; n1!watch 5 → compacted`, "unknown", false},
+		{`n1!watch 5 → []; n1!watch 5 → unreachable; n1!watch 5 → compacted`, "unknown", false},
+		{`n1!watch 5 → unreachable; n1!watch 0 → compacted`, "unknown", false},
+		{`n1!watch 5 → unreachable; n2!watch 5 → compacted`, "unknown", true},
+		{`n1!watch 5 → compacted; n1!watch 5 → []`, "unknown", false},
 	} {
 		r := Watch().Check(t.Context(), watchCalls(t, watched+c.calls))
 		skips := strings.Contains(strings.Join(r.Unchecked, "\n"), "refused as compacted")
@@ -374,7 +376,7 @@ func TestWatchVerdictsWithDeletesAndCompactions(t *testing.T) {
 		{begun + `delete null → 7; compact-before 7 → 7`, "vacuous: no watch returned the last acknowledged write"},
 		{begun + `delete null → 7; compact-before 8 → 8`, "valid"},
 		{overtaken("0"), "valid"},
-		{overtaken("unreachable"), "vacuous: no watch returned a change from op"},
+		{overtaken("unreachable"), "unknown: no watch returned a change from op"},
 		{`compact-before "x" → 0`, "unknown: op 0 (compact-before)"},
 		{`watch 0,"prefix":7 → []`, "unknown: op 0 (watch)"},
 		{`watch 0,"prefix":"k" → [{"revision":5,"value":1}]`, "unknown: op 1 (watch)"},

@@ -92,7 +92,7 @@ func Bank(o BankOptions) checker.Checker {
 		case !b.compared:
 			b.Vacuous("no total had another to be compared with: give the right one by --option total=N")
 		default:
-			b.Vacuous(b.stalled())
+			b.stalled().Report(b)
 		}
 		return b.Result()
 	})

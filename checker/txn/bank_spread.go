@@ -7,7 +7,9 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
 // A ledger has the calls of one bank up to its first final transfer, which has had no time to spread.
@@ -44,21 +46,21 @@ func ledgersOf(h histories.History) []ledger {
 	return all
 }
 
-// stalled returns the reason for a vacuous verdict if transfers no longer reach some node, and else "".
-func (b *banks) stalled() string {
+// stalled returns a Finding if transfers no longer reach some node.
+func (b *banks) stalled() spread.Finding {
 	const advice = ". A bank that stops committing or replicating keeps its total too. If this one only lags, let it recover for longer before the last reads"
 	t := spread.TimelineOf(b.h)
 	for _, l := range ledgersOf(b.h) {
 		for _, node := range l.nodes {
 			if why := b.frozen(t, l, node); why != "" {
-				return why + advice
+				return t.Standstill(why + advice)
 			}
 		}
 		if why := b.diverged(t, l); why != "" {
-			return why + advice
+			return t.Standstill(why + advice)
 		}
 	}
-	return ""
+	return spread.Finding{}
 }
 
 // frozen returns a sentence if the last reads of a node stayed the same during many transfers, or if
@@ -97,21 +99,26 @@ func (b *banks) frozen(t spread.Timeline, l ledger, node string) string {
 
 // diverged returns a sentence if the final reads of two nodes differ, and else "".
 func (b *banks) diverged(t spread.Timeline, l ledger) string {
-	tolerated := 0
-	if l.unsure { // such a transfer may change its two accounts between the reads
-		tolerated = 2
-	}
-	var previous *histories.Span
+	var finals []histories.Span
 	for _, node := range l.nodes {
 		read := l.reads[node][len(l.reads[node])-1]
 		afterTransfers := len(l.transfers) > 0 && l.transfers[len(l.transfers)-1].End < read.Begin
-		if !t.Settled(read.Begin) || !afterTransfers {
+		hadTime := t.Settled(read.Begin) || t.Healed() && catchup.IsOverdue(b.h, read.Begin)
+		if !hadTime || !afterTransfers {
 			continue
 		}
-		if previous != nil && differences(b.balancesOf(*previous), b.balancesOf(read)) > tolerated {
-			return fmt.Sprintf("the final reads%s (op %d) and%s (op %d) returned different balances", spread.At(b.h.Node(previous.Begin)), previous.End, spread.At(node), read.End)
+		for _, other := range finals {
+			// A transfer of unknown outcome may change its two accounts between the reads. Reads are overdue only if nothing changes any more.
+			tolerated := 0
+			if l.unsure && !(catchup.IsOverdue(b.h, other.Begin) && catchup.IsOverdue(b.h, read.Begin)) {
+				tolerated = 2
+			}
+			if n := differences(b.balancesOf(other), b.balancesOf(read)); n > tolerated {
+				return fmt.Sprintf("the final reads%s (op %d) and%s (op %d) returned different balances for %s",
+					spread.At(b.h.Node(other.Begin)), other.End, spread.At(node), read.End, plural.Count(n, "account"))
+			}
 		}
-		previous = &read
+		finals = append(finals, read)
 	}
 	return ""
 }

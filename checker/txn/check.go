@@ -24,16 +24,17 @@ type check struct {
 	goal goal
 	*table
 
-	orders     []order // known order of the values of registers, sorted by key, earlier and later
-	orderStart []int32 // where those of each key begin
-	unordered  bool    // the order of some versions is not known
-	cases      cases
-	undecided  []string // prohibited kinds whose search exceeded its budget
-	satisfied  []ban    // bans for which an order of the writes was found
-	doubt      string   // why a valid verdict is no proof, with the remedy
-	exhausted  bool     // the search for an order of the writes exceeded its budget
-	auxiliary  bool     // the check serves that of a weaker model, which tries the other models itself
-	failure    error    // error of a search for an order
+	orders        []order // known order of the values of registers, sorted by key, earlier and later
+	orderStart    []int32 // where those of each key begin
+	unordered     bool    // the order of some versions is not known
+	cases         cases
+	undecided     []string // prohibited kinds whose search exceeded its budget
+	satisfied     []ban    // bans for which an order of the writes was found
+	doubt         string   // why a valid verdict is no proof, with the remedy
+	exhausted     bool     // the search for an order of the writes exceeded its budget
+	auxiliary     bool     // the check serves that of a weaker model, which tries the other models itself
+	followsSpread bool     // the result is the checker's own, and so needs judgeSpread
+	failure       error    // error of a search for an order
 }
 
 // budgetDefault is the value of Options.Budget that 0 stands for.
@@ -261,6 +262,10 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 		f.Undecided(c.doubt)
 	}
 	r := f.Result()
+	if c.followsSpread && (r.Verdict == checker.Valid || r.Verdict == checker.Vacuous) {
+		c.judgeSpread(f)
+		r = f.Result()
+	}
 	if r.Verdict == checker.Valid {
 		r.Unproven = c.doubt
 	}

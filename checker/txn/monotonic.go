@@ -47,7 +47,7 @@ func newMonotonicKeys(o MonotonicKeysOptions) (checker.Checker, error) {
 		if err := ctx.Err(); err != nil {
 			f.Undecided(err.Error())
 		}
-		f.Vacuous(m.stalled())
+		m.stalled().Report(f)
 		spread.Reads("read").Weigh(f, h)
 		if !ordered {
 			f.Vacuous("no key was seen with two different numbers")
@@ -148,7 +148,7 @@ func (m *monotonicKeys) anomaly(cycle cycles.Cycle) checker.Anomaly {
 
 // stalled returns the reason for a vacuous verdict if reads have ceased to show the numbers that updates
 // return, and else "".
-func (m *monotonicKeys) stalled() string {
+func (m *monotonicKeys) stalled() spread.Finding {
 	numbers := func(ofReads bool) func(histories.Span, func(object, value []byte)) {
 		return func(s histories.Span, yield func(object, value []byte)) {
 			if s.Outcome == histories.OK && ofReads == (m.h.F(s.Begin) == "read") {

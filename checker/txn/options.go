@@ -150,7 +150,8 @@ func newChecker(d checker.Declaration, o Options, lists bool) (checker.Checker, 
 	}
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		c := newCheck(ctx, d, o, g)
-		return c.unlessStalled(c.judge(h, lists))
+		c.followsSpread = true
+		return c.judge(h, lists)
 	}), nil
 }
 

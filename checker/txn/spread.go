@@ -1,27 +1,35 @@
 package txn
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
+	"github.com/torture-harness/torture/internal/plural"
 )
 
-// unlessStalled returns the result r of the check, but vacuous if it is valid and the store has stopped
-// to commit or to replicate.
-func (c *check) unlessStalled(r checker.Result) checker.Result {
-	if r.Verdict != checker.Valid {
-		return r
-	}
+// judgeSpread reports a store that has stopped to commit or to replicate, or whose final reads lack data.
+// A goal that forbids stale reads has anomalies for these.
+func (c *check) judgeSpread(f *checker.Findings) {
 	if forbidsStaleReads := c.goal.prohibited["G-single-item-realtime"] && !c.untimed; forbidsStaleReads {
-		return r
+		return
 	}
 	// A follower may forward the transactions that write, whose fresh reads would hide its own state.
-	if why := cmp.Or(c.stalled(func(int32) bool { return true }), c.stalled(c.onlyReads)); why != "" {
-		r.Verdict, r.Why, r.Unproven = checker.Vacuous, why, ""
+	spread.Gravest(c.stalled(func(int32) bool { return true }), c.stalled(c.onlyReads), c.lostAppends()).Report(f)
+}
+
+// lostAppends returns a Finding if no final read shows some acknowledged append, although the system had time to recover.
+func (c *check) lostAppends() spread.Finding {
+	lost := c.cases.byKind["lost-append"]
+	if lost == nil {
+		return spread.Finding{}
 	}
-	return r
+	times := spread.TimelineOf(c.h)
+	if !times.Rested() {
+		return spread.Finding{}
+	}
+	return times.Standstill(fmt.Sprintf("the final reads of all nodes lack %s. %s", plural.Count(lost.count, "acknowledged append"), spread.LossAdvice))
 }
 
 func (t *table) onlyReads(txn int32) bool {
@@ -31,9 +39,10 @@ func (t *table) onlyReads(txn int32) bool {
 
 // stalled returns the result of spread.Tracker.Stalled for the analysed keys. Only the reads of the
 // transactions that count are evidence.
-func (t *table) stalled(counts func(txn int32) bool) string {
+func (t *table) stalled(counts func(txn int32) bool) spread.Finding {
 	call := func(m int32) spread.Call { return spread.Call{Begin: t.txnOf(m).Begin, End: t.txnOf(m).End} }
 	tracker := spread.Track(t.h)
+	tracker.Lists = t.lists
 	var writes []spread.Call
 	var reads []spread.Read
 	for key := range int32(len(t.keys)) {

@@ -68,6 +68,7 @@ func newWeakIsolation(o weakFlags) (checker.Checker, error) {
 		f := checker.Find(d)
 		f.Looked(name)
 		c := newCheck(ctx, d, Options{Budget: max(o.Budget, 0), init: o.Init}, goal{lattice: elle(), prohibited: set{a.kind: true}})
+		c.followsSpread = true
 		if err := c.prepare(h, false); err != nil {
 			return f.Unknown(err)
 		}
@@ -76,9 +77,9 @@ func newWeakIsolation(o weakFlags) (checker.Checker, error) {
 		c.addReads(&flows, c.txns)
 		c.reportCycles(cycles.Find(ctx, &flows, c.txns, cycles.Options{Level: cycles.ProcessLevel}))
 		c.violations(a, nil, &c.cases)
-		return c.unlessStalled(c.result(f, slices.DeleteFunc(c.cases.kinds, func(kind string) bool {
+		return c.result(f, slices.DeleteFunc(c.cases.kinds, func(kind string) bool {
 			return !slices.Contains(d.Kinds, rename(kind)) || kind == nonRepeatableRead && a.visible == readEarlier
-		}), rename))
+		}), rename)
 	}), nil
 }
 

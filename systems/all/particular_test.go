@@ -8,6 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -66,7 +69,7 @@ func TestExcuseOfCompaction(t *testing.T) {
 	refusing := func(matches func(histories.Op) bool) outcome {
 		return s.run(t, behaviour{answer: answering(histories.Fail, "compacted", func(op histories.Op) bool { return op.F == "watch" && op.Node == "n3" && matches(op) })})
 	}
-	if o := refusing(func(op histories.Op) bool { return op.Time > midway }); o.Verdict != checker.Vacuous || !strings.Contains(o.Why, "at n3") {
+	if o := refusing(func(op histories.Op) bool { return op.Time > midway }); !o.standsStill() || !strings.Contains(o.Why, "at n3") {
 		t.Errorf("n3 refuses all watches: %v", o)
 	}
 	o := refusing(func(op histories.Op) bool { return op.Final })
@@ -87,10 +90,39 @@ func TestExcuseOfCompaction(t *testing.T) {
 	}
 }
 
-func TestOneKeyThatDropsWritesIsVacuous(t *testing.T) {
-	if o := subjectOf(anySystem(), "register", "monotonic-reads", 1).run(t, behaviour{stuck: `"k1"`}); o.Verdict != checker.Vacuous {
+func TestOneKeyThatDropsWritesStandsStill(t *testing.T) {
+	if o := subjectOf(anySystem(), "register", "monotonic-reads", 1).run(t, behaviour{stuck: `"k1"`}); !o.standsStill() {
 		t.Error(o)
 	}
+}
+
+func TestOneKeyThatCannotBeReadInTheEndStandsStill(t *testing.T) {
+	unserved := func(op histories.Op) bool { return op.Final && string(op.Key) == `"k20"` }
+	if o := varied("register", variant.WriteOnce).run(t, behaviour{answer: answering(histories.Fail, string(system.NotLeader), unserved)}); !o.standsStill() {
+		t.Error(o)
+	}
+}
+
+// All nodes agree, so no read is repeated.
+func TestShardThatLosesItsDataStandsStill(t *testing.T) {
+	wiped := func(tx *transaction, op histories.Op) any {
+		for key := range tx.data {
+			if op.Final && as[int](raw(key))%8 == 0 {
+				delete(tx.data, key)
+			}
+		}
+		return services["long-fork"](tx, op)
+	}
+	s := subjectOf(anySystem(), "long-fork", "read-committed", 1)
+	s.TimeLimit = 3 * time.Second
+	if o := s.run(t, behaviour{service: wiped}); !o.standsStill() {
+		t.Error(o)
+	}
+}
+
+// standsStill reports whether the run is unknown because of a standstill.
+func (o outcome) standsStill() bool {
+	return o.Verdict == checker.Unknown && slices.ContainsFunc(o.Reasons, func(r reason.Reason) bool { return r.Code == reason.Standstill })
 }
 
 func TestInventedFinalReadOfAWatchedKey(t *testing.T) {

@@ -99,7 +99,7 @@ func (c *check) describe() {
 		c.Vacuous("no write succeeded")
 	default:
 		c.Vacuous(spread.Reads("read").Unserved(c.h))
-		c.Vacuous(c.stalled())
+		c.stalled().Report(c)
 	}
 }
 

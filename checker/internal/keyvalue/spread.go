@@ -2,9 +2,8 @@ package keyvalue
 
 import "github.com/torture-harness/torture/checker/internal/spread"
 
-// stalled returns the reason for a vacuous verdict if the store has stopped to commit or to replicate,
-// and else "".
-func (t *table) stalled() string {
+// stalled returns a Finding if the store has stopped to commit or to replicate.
+func (t *table) stalled() spread.Finding {
 	likely := t.likelySources()
 	call := func(i int32) spread.Call { return spread.Call{Begin: t.ops[i].begin, End: t.ops[i].end} }
 	writes, reads := make([][]spread.Call, len(t.keys)), make([][]spread.Read, len(t.keys))

@@ -11,10 +11,10 @@ import (
 )
 
 // Nodes that never replicate are sequentially consistent, which proves the weaker models if values repeat.
-func TestIsolatedNodesWithRepeatedValuesAreVacuous(t *testing.T) {
+func TestIsolatedNodesWithRepeatedValuesStandStill(t *testing.T) {
 	const nodes = 3
 	for seed := range uint64(20) {
-		for copies, want := range map[int]checker.Verdict{1: checker.Valid, nodes: checker.Vacuous} {
+		for copies, want := range map[int]checker.Verdict{1: checker.Valid, nodes: checker.Unknown} {
 			r := rand.New(rand.NewPCG(seed, 0))
 			values := make([]int, copies)
 			var ops []histories.Op

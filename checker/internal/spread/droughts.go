@@ -23,10 +23,10 @@ type drought struct {
 	before, upTo int // puts before the first and the last of them
 }
 
-// Drought returns the reason for a vacuous verdict if clients have ceased to get what others put in, and
-// else "". supply gets all calls, in the order of their invocations. With byNode, a drought at one node
+// Drought returns a Finding if clients have ceased to get what others put in, while no fault was in force.
+// supply gets all calls, in the order of their invocations. With byNode, a drought at one node
 // suffices. nothing describes the calls in vain, such as "polls returned nothing".
-func Drought(h histories.History, byNode bool, nothing string, supply func(histories.Span) Supply) string {
+func Drought(h histories.History, byNode bool, nothing string, supply func(histories.Span) Supply) Finding {
 	t, puts := TimelineOf(h), 0
 	all, ofNode := []*drought{{}}, map[string]*drought{}
 	for s := range h.Spans() {
@@ -45,10 +45,10 @@ func Drought(h histories.History, byNode bool, nothing string, supply func(histo
 	}
 	for _, d := range all {
 		if min(d.empty, d.upTo-d.before) >= Enough && t.Lasts(d.from, d.to) {
-			return fmt.Sprintf("from op %d on%s, all %s. %s", d.from, At(d.node), nothing, stallAdvice)
+			return t.Standstill(fmt.Sprintf("from op %d on%s, all %s. %s", d.from, At(d.node), nothing, stallAdvice))
 		}
 	}
-	return ""
+	return Finding{}
 }
 
 func (d *drought) add(t Timeline, s histories.Span, part Supply, puts int) {
@@ -64,7 +64,7 @@ func (d *drought) add(t Timeline, s histories.Span, part Supply, puts int) {
 }
 
 // StuckLock is Drought for locks: it finds a service that refuses locks although they are free.
-func StuckLock(h histories.History) string {
+func StuckLock(h histories.History) Finding {
 	held := make([]int, len(h.Keys())+1) // by KeyID + 1: possible holds
 	return Drought(h, false, "acquires failed, although each holder had released its lock", func(s histories.Span) Supply {
 		holds := &held[h.KeyID(s.Begin)+1]

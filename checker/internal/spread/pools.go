@@ -70,7 +70,7 @@ func (t *Tracker) poolMisses(writes []Call, r Read) {
 	}
 }
 
-// stalledPool is Stalled for the pools. A reader that lags far behind still advances, so only the
+// stalledPool is stalledRoute for the pools. A reader that lags far behind still advances, so only the
 // reads after its last advance count.
 func (t *Tracker) stalledPool() string {
 	for _, p := range t.pools {

@@ -14,16 +14,15 @@ type delivery struct {
 	from, to  string
 }
 
-// SplitQueue returns the reason for a vacuous verdict if a node has come to keep a queue of its own, and
-// else "". Separate queues deliver all elements too, if each is drained. put and take name the operations,
-// such as enqueue and dequeue, so the queue may also be a stack.
-func SplitQueue(h histories.History, put, take string) string {
+// SplitQueue returns a Finding if a node keeps a queue of its own. Separate queues deliver all elements too, if
+// each is drained. put and take name the operations, such as enqueue and dequeue, so the queue may also be a stack.
+func SplitQueue(h histories.History, put, take string) Finding {
 	all, nodes := deliveries(h, put, take), map[string]bool{}
 	for _, d := range all {
 		nodes[d.from] = true
 	}
 	if len(nodes) < 2 {
-		return ""
+		return Finding{}
 	}
 	t := TimelineOf(h)
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
@@ -39,11 +38,11 @@ func SplitQueue(h histories.History, put, take string) string {
 			}
 		}
 		if turns >= Enough {
-			return fmt.Sprintf("no element that was added from op %d on passed between %s and another node, although both sides delivered their own. "+
-				"Nodes that do not replicate satisfy this model too: verify that they form one cluster", since, node)
+			return t.Standstill(fmt.Sprintf("no element that was added from op %d on passed between %s and another node, although both sides delivered their own. "+
+				"Nodes that do not replicate satisfy this model too: verify that they form one cluster", since, node))
 		}
 	}
-	return ""
+	return Finding{}
 }
 
 // A supply has the puts of one value at one node, without those that failed.

@@ -27,6 +27,9 @@ type Read struct {
 // A Tracker follows the writes that each node acknowledged to the reads of each node.
 type Tracker struct {
 	Timeline
+	// Lists means that a key keeps all its writes, and that a Read names the last one.
+	Lists bool
+
 	oneProcess bool // the history has only one client
 	routes     map[[2]string]*route
 	ordered    []*route
@@ -85,7 +88,9 @@ func hasOneProcess(h histories.History) bool {
 // leaves out the reads that returned a write of their own transaction.
 func (t *Tracker) AddKey(writes []Call, reads []Read) {
 	slices.SortFunc(writes, func(a, b Call) int { return cmp.Compare(a.End, b.End) })
-	// A final write has had no time to spread.
+	t.addOverdue(writes, reads)
+	// The other rules are about the load. A final write has had no time to spread, and its arrival makes up for no earlier one.
+	reads = slices.DeleteFunc(reads, func(r Read) bool { return t.TestsBefore(int(r.Begin)) > 0 })
 	for len(writes) > 0 && t.h.Final(int(writes[len(writes)-1].Begin)) {
 		writes = writes[:len(writes)-1]
 	}
@@ -183,9 +188,22 @@ func (t *Tracker) route(write, read Call) *route {
 	return r
 }
 
-// Stalled returns the reason for a vacuous verdict if writes never reached the reads of some node, or
-// have ceased to. Otherwise it returns "".
-func (t *Tracker) Stalled() string {
+// Stalled returns a Finding if writes never reached the reads of some node, or have ceased to. If faults or a short
+// lag explain why none arrived, the test has done too little.
+func (t *Tracker) Stalled() Finding {
+	stall, lost, never := cmp.Or(t.stalledRoute(), t.stalledPool()), t.lostWrites(), t.neverShown()
+	why := cmp.Or(never, stall)
+	if why != "" && len(t.tests) > 0 { // see AddKey
+		why = "before the test requests, " + why
+	}
+	if stall == "" && lost == "" {
+		return TooLittle(why)
+	}
+	return t.Standstill(cmp.Or(why, lost))
+}
+
+// neverShown returns a sentence if many reads have missed a write, and none has returned one. Otherwise it returns "".
+func (t *Tracker) neverShown() string {
 	switch {
 	case t.all.shown == 0 && t.all.missed >= Enough:
 		return fmt.Sprintf("no read returned the write of another call, although %d reads followed one. "+
@@ -194,6 +212,11 @@ func (t *Tracker) Stalled() string {
 		return fmt.Sprintf("no read returned a write of another node, although %d reads followed one. "+
 			"Nodes that do not replicate satisfy this model too: verify that they form one cluster", t.cross.missed)
 	}
+	return ""
+}
+
+// stalledRoute returns a sentence about the first route that stands still, or "".
+func (t *Tracker) stalledRoute() string {
 	for _, r := range t.ordered {
 		if s := t.stallOf(r); t.proven(r, s) {
 			writes := "a write"
@@ -204,7 +227,7 @@ func (t *Tracker) Stalled() string {
 				At(r.to.name), writes, At(r.from.name), s.from, s.to, s.writes, stallAdvice)
 		}
 	}
-	return cmp.Or(t.stalledPool(), t.lostWrites())
+	return ""
 }
 
 const stallAdvice = "A store that stops committing or replicating satisfies this model too. If this one only lags, let it recover for longer before the last reads"

@@ -7,6 +7,7 @@ import (
 
 	_ "github.com/torture-harness/torture/checker/internal/checkertest" // defines the flag -rounds
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 // A script builds a history of calls that do not overlap.
@@ -82,8 +83,43 @@ func TestStalled(t *testing.T) {
 		}
 		tracker := Track(s.History())
 		tracker.AddKey(writes, reads)
-		if got := tracker.Stalled(); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := tracker.Stalled().Why; !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", story, got, want)
+		}
+	}
+}
+
+// One key stands still, while another one goes on. Each step is a read of the former at n2: o is overdue, and p is
+// provisional. Both return its first write, but O and P return the second. t is a test request, and T a read of it.
+func TestOneKeyStandsStill(t *testing.T) {
+	for story, want := range map[string]Finding{
+		"p":     {},
+		"p o":   {cause: standstill},
+		"o P":   {},
+		"o t T": {cause: standstill},
+		"P t T": {},
+		"P t O": {cause: standstill},
+	} {
+		s := script{t: t}
+		write, read := histories.Op{F: "write", Node: "n1"}, histories.Op{Process: 1, F: "read", Node: "n2"}
+		writes := []Call{s.call(write), s.call(write)}
+		other := s.call(write)
+		write.Final, read.Final = true, true
+		otherRead := Read{s.call(read), other}
+		var reads []Read
+		for word := range strings.FieldsSeq(story) {
+			if word == "t" {
+				writes = append(writes, s.call(catchup.AsTest(write, 0)))
+				continue
+			}
+			source := map[string]int{"O": 1, "P": 1, "T": 2}[word]
+			reads = append(reads, Read{s.call(catchup.With(read, catchup.Overdue, strings.EqualFold(word, "o"))), writes[source]})
+		}
+		tracker := Track(s.History())
+		tracker.AddKey(writes, reads)
+		tracker.AddKey([]Call{other}, []Read{otherRead})
+		if got := tracker.Stalled(); got.cause != want.cause || (got.Why == "") != (want == Finding{}) {
+			t.Errorf("%s: %+v, want %+v", story, got, want)
 		}
 	}
 }
@@ -100,7 +136,7 @@ func TestSplitQueue(t *testing.T) {
 			s.call(histories.Op{F: "enqueue", Node: way[:1], Value: histories.Encode(i)})
 			s.call(histories.Op{F: "dequeue", Node: way[1:], Value: histories.Encode(i)})
 		}
-		if why := SplitQueue(s.History(), "enqueue", "dequeue"); (why != "") != split {
+		if why := SplitQueue(s.History(), "enqueue", "dequeue").Why; (why != "") != split {
 			t.Errorf("%s: %q", ways, why)
 		}
 	}
@@ -123,7 +159,7 @@ func TestSplitQueueWithRepeatedValues(t *testing.T) {
 			}
 			s.add(op, histories.Invoke, outcome)
 		}
-		if why := SplitQueue(s.History(), "e", "d"); (why != "") != split {
+		if why := SplitQueue(s.History(), "e", "d").Why; (why != "") != split {
 			t.Errorf("%s: %q", steps, why)
 		}
 	}
@@ -182,8 +218,8 @@ func TestFinalReadOfUnknownWrite(t *testing.T) {
 		s.call(op)
 	}
 	s.call(histories.Op{Process: 1, F: "read", Node: "n1", Value: histories.Encode(0), Final: true})
-	if h := s.History(); Registers(h).Stalled(h) != "" {
-		t.Errorf("got %q", Registers(h).Stalled(h))
+	if h := s.History(); Registers(h).Stalled(h).Why != "" {
+		t.Errorf("got %q", Registers(h).Stalled(h).Why)
 	}
 }
 
@@ -220,8 +256,8 @@ func TestTimedOutWriteTakesEffectAtAnyLaterTime(t *testing.T) {
 		for k := range writes {
 			tracker.AddKey(writes[k], reads[k])
 		}
-		if why := tracker.Stalled(); (why != "") != standsStill {
-			t.Errorf("stands still: %v, but the reason for a vacuous verdict is %q", standsStill, why)
+		if why := tracker.Stalled().Why; (why != "") != standsStill {
+			t.Errorf("stands still: %v, but the finding is %q", standsStill, why)
 		}
 	}
 }

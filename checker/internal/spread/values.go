@@ -11,17 +11,16 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 )
 
-// Stalled returns the reason for a vacuous verdict if the store of h refuses all writes, invents values,
-// or has stopped to commit or to replicate. Otherwise it returns "". A history with fewer than Enough
-// writes may be an excerpt, and is not judged.
-func (shape Shape) Stalled(h histories.History) string {
+// Stalled returns a Finding if the store of h refuses all writes, invents values, or has stopped to commit
+// or to replicate. A history with fewer than Enough writes may be an excerpt, and is not judged.
+func (shape Shape) Stalled(h histories.History) Finding {
 	l := linker{Tracker: Track(h), Shape: shape, byName: map[objectName]*object{}, writers: map[objectValue][]Call{}}
 	tried, acknowledged := l.addWrites()
 	switch {
 	case tried < Enough:
-		return ""
+		return Finding{}
 	case acknowledged == 0:
-		return refusal(tried)
+		return TooLittle(refusal(tried))
 	}
 	for s := range h.Spans() {
 		if s.Outcome == histories.OK {
@@ -31,7 +30,7 @@ func (shape Shape) Stalled(h histories.History) string {
 	for _, o := range l.objects {
 		l.AddKey(o.writes, o.reads)
 	}
-	return cmp.Or(l.invented, l.Tracker.Stalled())
+	return Gravest(l.invented, l.Tracker.Stalled())
 }
 
 // A linker finds the writes of the values that were read.
@@ -41,7 +40,7 @@ type linker struct {
 	objects  []*object
 	byName   map[objectName]*object
 	writers  map[objectValue][]Call // that did not fail, in the order of their invocations
-	invented string                 // sentence about the first value that is neither written nor initial
+	invented Finding                // about the first value that is neither written nor initial
 	long     int                    // number of long lists so far
 }
 
@@ -122,17 +121,16 @@ func (l *linker) source(o *object, value []byte, read Call) (write Call, known b
 		o.hasInitial = o.hasInitial || !l.Collects
 		return Initial, true
 	}
-	if l.Complete && l.invented == "" {
+	if l.Complete && l.invented.Why == "" {
 		l.invented = Invented(int(read.End), value)
 	}
 	return Call{}, false
 }
 
-// Invented returns the reason for the vacuous verdict of a checker that has no rule against a value without
-// a write.
-func Invented(read int, value []byte) string {
-	return fmt.Sprintf("op %d read %.80s, which no client had written. A store that invents values satisfies this model too: "+
-		"verify that the history has all writes", read, value)
+// Invented returns the Finding of a checker that has no rule against a value without a write.
+func Invented(read int, value []byte) Finding {
+	return Finding{fmt.Sprintf("op %d read %.80s, which no client had written. A store that invents values satisfies this model too: "+
+		"verify that the history has all writes", read, value), undecided}
 }
 
 func (l *linker) addRead(s histories.Span) {
@@ -159,6 +157,9 @@ func (l *linker) addList(o *object, list []byte, read Call) {
 		if l.long%(1+l.long/sampleStep) != 0 {
 			return
 		}
+	}
+	if l.TestsBefore(int(read.Begin)) > 0 { // see Tracker.AddKey
+		return
 	}
 	if l.Settled(int(read.Begin)) {
 		l.nodeOf(read).settled = true

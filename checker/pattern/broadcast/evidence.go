@@ -1,7 +1,6 @@
 package broadcast
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,17 +9,18 @@ import (
 	"github.com/torture-harness/torture/histories"
 )
 
-// weigh makes the verdict Vacuous if the reads of h show too few deliveries. It is for histories
+// weigh withholds the verdict Valid if the reads of h show too few deliveries. It is for histories
 // without records of deliveries. Before the final phase a read may lack any message, so a node that
 // drops them all breaks no rule.
 func (c *clientLogs) weigh(h histories.History) {
+	spread.Collections(h, "broadcast", "read").Stalled(h).Report(c)
 	switch {
 	case len(c.reads) == 0:
 		c.Vacuous("nothing was delivered, and no read succeeded")
 	case !slices.ContainsFunc(c.reads, func(r clientRead) bool { return len(r.ids) > 0 }):
 		c.Vacuous("nothing was delivered: no read returned a message")
 	default:
-		c.Vacuous(cmp.Or(c.unreached(h), spread.Collections(h, "broadcast", "read").Stalled(h)))
+		c.Vacuous(c.unreached(h))
 	}
 	if !c.end.Judged || !slices.ContainsFunc(c.reads, func(r clientRead) bool { return r.final }) {
 		c.Skipped("whether every message reaches every node: no final read succeeded after the faults")

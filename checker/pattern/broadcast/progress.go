@@ -100,7 +100,7 @@ func (g *group) checkDisconnects(h histories.History, t *progress.Timeline, n in
 	}
 }
 
-// checkCutOff makes the verdict vacuous if all peers gave up their connections to node n without a fault,
+// checkCutOff reports a standstill if all peers gave up their connections to node n without a fault,
 // and n delivered no message of theirs afterwards. The model excuses every message that n then lacks.
 func (g *group) checkCutOff(t *progress.Timeline, n int) {
 	receiver, name := g.members[n], g.nodes.Names[n]
@@ -117,6 +117,6 @@ func (g *group) checkCutOff(t *progress.Timeline, n int) {
 		}
 	}
 	if len(g.members) > 2 && g.o.Patience > 0 { // a single connection can end by chance
-		g.Vacuous(fmt.Sprintf("%s delivered no message of a peer after op %d, and all connections to it ended without a fault: that excuses any loss", name, heard))
+		g.Stalled(fmt.Sprintf("%s delivered no message of a peer after op %d, and all connections to it ended without a fault: that excuses any loss", name, heard))
 	}
 }

@@ -115,7 +115,7 @@ func Check(o Options) checker.Checker {
 			x.judgeVectors(f)
 			x.judgeProgress(f, h, o.Progress)
 			if x.hidesLoss(o.Kind) {
-				f.Vacuous("acknowledged updates have no dot, and a final read does not include them all: a replica that drops updates would pass")
+				f.Stalled("acknowledged updates have no dot, and a final read does not include them all: a replica that drops updates would pass")
 			}
 			updates += len(x.updates)
 			reads += len(x.reads)

@@ -12,9 +12,9 @@ func TestMissingUpdatesWithoutDots(t *testing.T) {
 		kind, f, read string
 		want          checker.Verdict
 	}{
-		{"lww-counter", "add", `"value":0`, checker.Vacuous},
+		{"lww-counter", "add", `"value":0`, checker.Unknown},
 		{"lww-counter", "add", `"value":1`, checker.Valid},
-		{"lww-register", "write", `"value":1,"vv":{"n1":1}`, checker.Vacuous},
+		{"lww-register", "write", `"value":1,"vv":{"n1":1}`, checker.Unknown},
 		{"lww-register", "write", `"value":1,"vv":{"n1":1,"n2":1}`, checker.Valid},
 	} {
 		h := checkertest.ReadJSON(t, `{"process":0,"type":"ok","node":"n1","value":1,"f":"`+c.f+`"}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // Status says what is known about one model.
@@ -122,12 +123,13 @@ func statusOf(r checker.Result) (_ Status, why string) {
 }
 
 // spread passes the status of a checked model on to the models for which it follows. A proof does
-// not replace the status Vacuous: the model's own checker has found nothing to judge. For the same
-// reason, a proof waits for the verdict of a model that has another checker.
+// not replace the status Vacuous, nor the finding of a standstill: the history satisfies that model only
+// trivially. For the same reason, a proof waits for the verdict of a model that has another checker.
 func (c Classification) spread(checked Standing) {
 	for i := range c.Standings {
 		s := &c.Standings[i]
-		mayBeVacuous := s.Status == Vacuous || s.Status == "" && s.Choice.Checker != checked.Choice.Checker
+		standsStill := slices.ContainsFunc(s.Result.Reasons, func(r reason.Reason) bool { return r.Code == reason.Standstill })
+		mayBeVacuous := s.Status == Vacuous || standsStill || s.Status == "" && s.Choice.Checker != checked.Choice.Checker
 		proven := checked.Status == Satisfied && c.Family.Includes(checked.Name, s.Name) && !mayBeVacuous
 		refuted := checked.Status == Violated && c.Family.Includes(s.Name, checked.Name)
 		if (proven || refuted) && s.Status != Satisfied && s.Status != Violated {

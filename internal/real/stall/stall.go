@@ -1,6 +1,7 @@
 // Package stall tells two kinds of vacuous rounds of a soak apart: those in which the system stood still, and those
-// that were too light for a verdict. It reads only the rounds' results. Whether the system serves at the end of a
-// round is decided by the round's own checkers.
+// that were too light for a verdict. It reads only the rounds' results. A round's own checkers notice a system that
+// answers without making progress, and the round is then unknown. They cannot tell a system that has begun to refuse
+// its requests from one that never served them. Only earlier rounds show that.
 package stall
 
 import (
