@@ -80,6 +80,9 @@ func Decide(r checker.Result, h histories.History, c Circumstances) checker.Resu
 			e.apply(rule)
 		}
 	}
+	if e.r.Verdict == checker.Vacuous {
+		e.because(append(Reasons(e.r), reason.Of(writeError(h), nil)...)...)
+	}
 	return e.r
 }
 
