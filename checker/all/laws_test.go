@@ -132,6 +132,39 @@ func TestLawValidCouldHaveFailed(t *testing.T) {
 	})
 }
 
+// A store that answers all requests has been tested enough, so its defect makes no history vacuous.
+func TestLawStandstillIsNotVacuous(t *testing.T) {
+	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
+		for _, defect := range []lawtest.Defect{lawtest.DropsWrites, lawtest.Freezes, lawtest.StopsReplicating, lawtest.InventsValues} {
+			for seed := range uint64(2) {
+				if r := c.Check(t.Context(), e.History(seed, defect)); r.Verdict == checker.Vacuous && e.Exempt[defect] == "" {
+					t.Errorf("%s, seed %d: %s", defect, seed, outline(r))
+				}
+			}
+		}
+	})
+}
+
+func TestLawAccidentsDecideNothing(t *testing.T) {
+	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
+		checkertest.Sample(t, 1, func(t *testing.T, r *rand.Rand) {
+			first := r.Uint64N(1 << 20)
+			for _, store := range []struct {
+				defect lawtest.Defect
+				seed   uint64
+			}{{lawtest.Correct, first}, {lawtest.StopsReplicating, first}, {lawtest.StopsReplicating, first + 1}} { // both variants of the defect
+				h := e.History(store.seed, store.defect)
+				want := c.Check(t.Context(), h)
+				for _, a := range lawtest.Accidents(h, r) {
+					if got := c.Check(t.Context(), a.History); got.Verdict != want.Verdict {
+						t.Errorf("%+v is %s\nbut %s it is %s", store, outline(want), a.Name, outline(got))
+					}
+				}
+			}
+		})
+	})
+}
+
 // Files of Jepsen and Maelstrom name no nodes, and may end during a partition.
 func TestLawForIslandsOfOtherTools(t *testing.T) {
 	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
@@ -143,7 +176,7 @@ func TestLawForIslandsOfOtherTools(t *testing.T) {
 			op.Node = ""
 			ops = append(ops, op)
 		}
-		if r := c.Check(t.Context(), checkertest.History(t, ops[1:])); r.Verdict != checker.Vacuous {
+		if r := c.Check(t.Context(), checkertest.History(t, ops[1:])); r.Verdict != checker.Unknown {
 			t.Errorf("without a fault, the history is %s", outline(r))
 		}
 		if r := c.Check(t.Context(), checkertest.History(t, ops)); r.Verdict != checker.Valid {
@@ -160,7 +193,7 @@ func TestLawForOneInventedValue(t *testing.T) {
 	}
 	h := checkertest.Compactly(t, text+"1 read 99")
 	for _, name := range []string{"staleness", "dirty-reads"} {
-		for init, want := range map[string]checker.Verdict{"null": checker.Vacuous, "99": checker.Valid} {
+		for init, want := range map[string]checker.Verdict{"null": checker.Unknown, "99": checker.Valid} {
 			c, err := known.ByName(name, map[string]json.RawMessage{"init": json.RawMessage(init)})
 			if err != nil {
 				t.Fatal(err)
@@ -186,7 +219,7 @@ func TestLawForASplitContainer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for shift, want := range []checker.Verdict{checker.Vacuous, checker.Valid} {
+		for shift, want := range []checker.Verdict{checker.Unknown, checker.Valid} {
 			var ops []histories.Op
 			call := func(f string, element, node int) {
 				for _, phase := range []histories.Type{histories.Invoke, histories.OK} {

@@ -1,12 +1,15 @@
 package all
 
 import (
+	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/testaid/lawtest"
 )
 
 // midway is a time after the cure, and in the middle of the load.
@@ -71,15 +74,46 @@ func (s subject) usesOnlyPrimary() bool {
 	return s.target.Name == "postgres" || s.target.Name == "redis"
 }
 
+// A store that answers all requests has been tested enough, so its run is not vacuous either.
 func TestBrokenStoreIsNeverValid(t *testing.T) {
 	eachSubject(t, func(t *testing.T, s subject) {
 		for _, broken := range brokenStores {
 			if broken.exempt[s.Workload] != "" || broken.ofReplication && s.usesOnlyPrimary() {
 				continue
 			}
-			if o := s.run(t, broken.behaviour); o.Verdict == checker.Valid {
+			o := s.run(t, broken.behaviour)
+			if o.Verdict == checker.Valid || o.Verdict == checker.Vacuous && broken.answer == nil {
 				t.Errorf("%s: %v", broken.name, o)
 			}
+		}
+	})
+}
+
+func TestAccidentsDecideNothing(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		s.Recovery = []time.Duration{s.Recovery, 0}[s.Seed%2] // with the default, final reads are provisional
+		missesSome := behaviour{loses: func(from, to string, now histories.Time) bool {
+			return from != to && to == "n3" && midway < now && now < midway.Add(time.Second/4)
+		}}
+		for name, b := range map[string]behaviour{"a correct store": {}, "one follower misses some writes": missesSome.withPrimary()} {
+			o := s.run(t, b)
+			c := o.trial.Workload.Checker(o.trial.Params())
+			want := outcome{Result: c.Check(t.Context(), o.history), trial: o.trial}
+			for _, a := range lawtest.Accidents(o.history, rand.New(rand.NewPCG(s.Seed, 3))) {
+				if got := (outcome{Result: c.Check(t.Context(), a.History), trial: o.trial}); got.Verdict != want.Verdict {
+					t.Errorf("%s: %v, but %s %v", name, want, a.Name, got)
+				}
+			}
+		}
+	})
+}
+
+func TestRefusedWritesAreQuoted(t *testing.T) {
+	const refusal = "the table is read-only"
+	eachSubject(t, func(t *testing.T, s subject) {
+		o := s.run(t, behaviour{faultless: true, answer: answering(histories.Fail, refusal, func(op histories.Op) bool { return !gen.ReadOnly(op) && op.F != "dequeue" })})
+		if !strings.Contains(o.String(), refusal) {
+			t.Error(o)
 		}
 	})
 }
