@@ -147,7 +147,7 @@ func TestLawStandstillIsNotVacuous(t *testing.T) {
 
 func TestLawAccidentsDecideNothing(t *testing.T) {
 	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
-		checkertest.Sample(t, 1, func(t *testing.T, r *rand.Rand) {
+		checkertest.Sample(t, 10, func(t *testing.T, r *rand.Rand) {
 			first := r.Uint64N(1 << 20)
 			for _, store := range []struct {
 				defect lawtest.Defect

@@ -21,7 +21,7 @@ func TestCoordinationDefects(t *testing.T) {
 	}{
 		{"lock", "token-by-holder", clitest.ExitInvalid, "token-reused"}, // only the last acquire follows the end of a lease
 		{"watch", "early-progress", clitest.ExitInvalid, "early-progress"},
-		{"watch", "feed-hangs", clitest.ExitVacuous, "the final watches at n1 ended at revision"},
+		{"watch", "feed-hangs", clitest.ExitUnknown, "the final watches at n1 ended at revision"},
 	} {
 		t.Run(c.defect, func(t *testing.T) {
 			t.Parallel()
