@@ -123,6 +123,9 @@ func (g *queueOps) Update(_ gen.Context, ev gen.Op) gen.Generator {
 	return &queueOps{g.key, g.n, max(0, g.backlog-1)}
 }
 
+// deliveriesMax is the number of recovery times for which the drain waits while dequeues fail.
+const deliveriesMax = 5
+
 // drainRound returns the next round of the final drain, or nil if the drain is over. Every client
 // takes part, since each may hold elements that its library has fetched ahead. Single dequeues keep
 // the doubt small: one of unknown outcome removes at most one element.
@@ -130,7 +133,8 @@ func drainRound(p Params, load queued, past rounds.Past) gen.Generator {
 	finals := past.Completions()
 	d := drainIn(load, finals, busyQueue(p))
 	// A broker may need time until it delivers the elements of a dead consumer again.
-	overdue := d.quiet >= p.Recovery
+	// A failed dequeue may have taken the element once more. Its next delivery is awaited too, for a limited time.
+	overdue := d.quiet >= p.Recovery && (d.unfailing >= p.Recovery || d.quiet >= deliveriesMax*p.Recovery || p.nearLimit(past))
 	wasOverdue := overdue && slices.ContainsFunc(past.Latest, func(ev gen.Op) bool { return string(ev.Ext[catchup.Overdue]) == "true" })
 	if stalled := d.quiet >= stallLimit(p) && !awaitsService(finals); d.empty && d.missing == 0 || wasOverdue && (d.empty || stalled) {
 		return nil
@@ -142,9 +146,10 @@ func drainRound(p Params, load queued, past rounds.Past) gen.Generator {
 
 // A drain is the progress of the final dequeues.
 type drain struct {
-	missing int           // number of acknowledged elements that have not come out
-	quiet   time.Duration // time for which the final dequeues have returned no new element
-	empty   bool          // in that time some node has found the queue empty, and all others have too, or refuse
+	missing   int           // number of acknowledged elements that have not come out
+	quiet     time.Duration // time for which the final dequeues have returned no new element
+	empty     bool          // in that time some node has found the queue empty, and all others have too, or refuse
+	unfailing time.Duration // time for which no final dequeue has failed
 }
 
 // queued is the summary of the load of a queue.
@@ -195,7 +200,7 @@ func (q queued) completeEnqueue(done gen.Op) {
 func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
 	left := maps.Clone(load.elements)
 	foundEmpty, refuses := map[string]bool{}, map[string]bool{} // by node
-	var now, since, sinceLoad histories.Time                    // of the latest dequeue, the latest new element, and the latest one of the load
+	var now, failed, since, sinceLoad histories.Time            // of the latest dequeue, failure, new element, and new element of the load
 	for _, op := range finals {
 		if op.F != "dequeue" || !bytes.Equal(op.Key, key) {
 			continue
@@ -213,6 +218,9 @@ func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
 		if isNew && !isTestValue(elementOf(op)) || len(refuses) == 0 {
 			sinceLoad = op.Time
 		}
+		if op.Type != histories.OK && !refused(op) {
+			failed = op.Time
+		}
 		if op.Type == histories.OK && isNull {
 			foundEmpty[op.Node] = true
 		}
@@ -226,7 +234,7 @@ func drainIn(load queued, finals []gen.Op, key json.RawMessage) (d drain) {
 			since = sinceLoad
 		}
 	}
-	d.quiet, d.empty = (now - since).Duration(), len(foundEmpty) > 0
+	d.quiet, d.unfailing, d.empty = (now - since).Duration(), (now - failed).Duration(), len(foundEmpty) > 0
 	for node := range refuses {
 		d.empty = d.empty && (foundEmpty[node] || refuses[node])
 	}
