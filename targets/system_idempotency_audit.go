@@ -85,7 +85,7 @@ func (a *audit) next(p Params, past rounds.Past) (round gen.Generator) {
 		nodes := answeringNodes(p, past.Finals)
 		switch a.step++; a.step - 1 {
 		case sendNew:
-			a.loaded, a.sender.refusals = a.books.lastRequest, []system.NoEffect{idempotent.KeyInUse}
+			a.loaded, a.sender = a.books.lastRequest, testSender{refusals: []system.NoEffect{idempotent.KeyInUse}, patience: p.Recovery / 4}
 			a.sender = a.sender.with(a.newRequests(p, nodes, max(objects, 2*len(nodes)))...)
 		case sendRepeats:
 			a.sender = a.sender.with(a.repeats(p, past, append(acknowledgedTests(past.Finals), a.lastRepeats()...))...)

@@ -9,6 +9,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/rounds"
 )
 
@@ -25,13 +26,29 @@ type lastWrites struct {
 
 // writeTest is the progress of lastWrites.
 type writeTest struct {
-	acknowledged []string // the names of the operations that have succeeded in the load
-	later        []testRequest
-	batchSize    int
-	sender       testSender
-	writing      bool
-	written      histories.Time // when the writes of the latest batch ended
-	overdue      bool           // the latest reads were overdue
+	load      []loadRequest
+	later     []testRequest
+	batchSize int
+	sender    testSender
+	writing   bool
+	written   histories.Time // when the writes of the latest batch ended
+	overdue   bool           // the latest reads were overdue
+}
+
+// A loadRequest is a kind of request that the load has had. The last writes are only of such kinds, since a user's
+// target may send other values than the workload from which it derives, or may keep writes away from some nodes.
+type loadRequest struct {
+	f, node string
+	event   histories.Type
+	number  bool // the invocation's value is a number
+}
+
+func loadRequestOf(ev gen.Op) loadRequest {
+	if ev.Type != histories.Invoke {
+		return loadRequest{f: ev.F, event: ev.Type}
+	}
+	_, number := jsontext.Integer(ev.Value)
+	return loadRequest{ev.F, ev.Node, ev.Type, number}
 }
 
 // generator is the Workload.LastWrites of l.
@@ -42,15 +59,19 @@ func (l lastWrites) generator(p Params) gen.Generator {
 	return rounds.Plan[writeTest]{
 		Summarize: func(t writeTest, events []gen.Op) writeTest {
 			for _, ev := range events {
-				if ev.Type == histories.OK && !slices.Contains(t.acknowledged, ev.F) {
-					t.acknowledged = append(slices.Clip(t.acknowledged), ev.F)
+				if r := loadRequestOf(ev); !slices.Contains(t.load, r) {
+					t.load = append(slices.Clip(t.load), r)
 				}
 			}
 			return t
 		},
 		Next: func(t writeTest, past rounds.Past) (gen.Generator, writeTest) {
 			if past.Rounds == 0 {
-				t.later, t.batchSize = l.requests(p, t.acknowledged, past.Finals)
+				t.later, t.batchSize = l.requests(p, t.load, past.Finals)
+				t.sender = testSender{patience: stallLimit(p), spared: map[string]bool{}}
+				for _, node := range p.Nodes {
+					t.sender.spared[node] = !slices.ContainsFunc(t.later, func(r testRequest) bool { return r.node == node })
+				}
 			}
 			return t.next(p, past), t
 		},
@@ -58,7 +79,7 @@ func (l lastWrites) generator(p Params) gen.Generator {
 }
 
 // requests returns all writes, and the size of a batch. There are none if no such write has succeeded in the load.
-func (l lastWrites) requests(p Params, acknowledged []string, finals []gen.Op) (requests []testRequest, batchSize int) {
+func (l lastWrites) requests(p Params, load []loadRequest, finals []gen.Op) (requests []testRequest, batchSize int) {
 	var reads []gen.Op
 	for _, read := range finalReadsIn(finals) {
 		if read.succeeded {
@@ -69,13 +90,18 @@ func (l lastWrites) requests(p Params, acknowledged []string, finals []gen.Op) (
 		return nil, 0
 	}
 	objects, perNode := l.objects(p, reads), l.perNode
-	if len(objects) == 0 || !slices.Contains(acknowledged, objects[0](0).F) {
+	if len(objects) == 0 || !slices.Contains(load, loadRequest{f: objects[0](0).F, event: histories.OK}) {
 		return nil, 0
 	}
+	nodes := slices.DeleteFunc(answeringNodes(p, finals), func(node string) bool {
+		write := objects[0](0)
+		write.Type, write.Node = histories.Invoke, node
+		return !slices.Contains(load, loadRequestOf(write))
+	})
 	if perNode == 0 {
 		perNode = testsPerNode
 	}
-	requests = atEachNode(answeringNodes(p, finals), perNode, len(objects), func(i, n int) gen.Op { return objects[i](n) })
+	requests = atEachNode(nodes, perNode, len(objects), func(i, n int) gen.Op { return objects[i](n) })
 	if l.overwrites {
 		return requests, len(objects)
 	}
@@ -101,7 +127,8 @@ func (t *writeTest) next(p Params, past rounds.Past) (round gen.Generator) {
 			return t.read(p, past, reads, repeats)
 		}
 	}
-	if len(t.later) == 0 || t.overdue || past.Rounds > 0 && t.sender.last == "" {
+	lagsTooMuch := p.CatchUpLimit > 0 && past.Waited > p.CatchUpLimit/3 // a further batch might not arrive within the limit
+	if len(t.later) == 0 || t.overdue || lagsTooMuch || past.Rounds > 0 && t.sender.last == "" {
 		return nil
 	}
 	n := min(t.batchSize, len(t.later))

@@ -106,7 +106,9 @@ func (b batch) readOf(write gen.Op) gen.Op {
 	case "txn":
 		return gen.Op{F: "txn", Value: readsOf(stepsOf(write)[0].key, 1)}
 	case "transfer": // every final read names all accounts
-		return gen.Op{F: "read", Value: b.before[0].Value}
+		if len(b.before) > 0 {
+			return gen.Op{F: "read", Value: b.before[0].Value}
+		}
 	}
 	return gen.Op{F: "read", Key: write.Key}
 }

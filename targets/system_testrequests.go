@@ -2,6 +2,7 @@ package targets
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -40,14 +41,23 @@ type testRequest struct {
 // A testSender sends test requests in rounds. Its methods leave the original unchanged.
 type testSender struct {
 	refusals []system.NoEffect // errors that count as performed, such as held for a lock
+	// patience is the time for which the attempts go on for an object that no node accepts. If no node accepts any
+	// object, it is at most the recovery time, since the recovery probe then takes over.
+	patience time.Duration
 	pending  []testRequest
-	sent     []testRequest // the attempts of the latest round
+	sent     []testAttempt // of the latest round
 	first    int           // the number of sent[0]
 
 	accepts map[objectAt]bool // by each node's latest answer: it has performed a request, rather than refused it
 	streaks map[string]streak // by node
+	spared  map[string]bool   // nodes that get no requests, such as those that take only reads
 	last    string            // the node that has last performed a request; "": none has
-	began   histories.Time    // of the first round
+	began   histories.Time    // of the first round since the latest call of with; 0: there was none
+}
+
+type testAttempt struct {
+	request testRequest
+	node    string
 }
 
 type objectAt struct{ object, node string }
@@ -71,25 +81,27 @@ func (s streak) hopeless() bool {
 
 // with returns s with more requests.
 func (s testSender) with(requests ...testRequest) testSender {
-	s.pending = slices.Concat(s.pending, requests)
+	s.pending, s.began = slices.Concat(s.pending, requests), 0
 	return s
 }
 
 // next returns the next round, or nil if no request is left. It must be called after each of its rounds.
-//
-// If no node has performed any request, the attempts go on for the recovery time. A system may serve reads
-// earlier than writes.
 func (s testSender) next(p Params, past rounds.Past) (gen.Generator, testSender) {
 	s, failed := s.after(past.Latest)
 	if s.began == 0 {
 		s.began = past.Now
 	}
 	nodes := answeringNodes(p, past.Finals)
-	hasNoNode := func(r testRequest) bool { return s.route(r, nodes) == "" }
-	if s.last == "" && past.Now < s.began.Add(p.Recovery) && slices.ContainsFunc(s.pending, hasNoNode) {
-		clear(s.accepts)
-		clear(s.streaks)
-		failed = true
+	patience := s.patience
+	if s.last == "" {
+		patience = min(patience, p.Recovery)
+	}
+	for _, r := range s.pending {
+		if past.Now < s.began.Add(patience) && s.route(r, nodes) == "" { // a system may serve reads earlier than writes
+			maps.DeleteFunc(s.accepts, func(at objectAt, _ bool) bool { return at.object == r.object })
+			clear(s.streaks)
+			failed = true
+		}
 	}
 	var ops []gen.Op
 	pending, trying, until := s.pending, map[objectAt]bool{}, histories.Time(0)
@@ -104,7 +116,7 @@ func (s testSender) next(p Params, past rounds.Past) (gen.Generator, testSender)
 			n := s.first + len(s.sent)
 			op := catchup.AsTest(r.op(n), n)
 			op.Node, trying[at] = node, !s.accepts[at] || s.streaks[node].failures > 0
-			ops, s.sent, until = append(ops, op), append(s.sent, r), max(until, r.until)
+			ops, s.sent, until = append(ops, op), append(s.sent, testAttempt{r, node}), max(until, r.until)
 		}
 	}
 	if ops == nil {
@@ -122,14 +134,17 @@ func (s testSender) next(p Params, past rounds.Past) (gen.Generator, testSender)
 
 // after returns s after the events of its latest round. It reports whether a request must be repeated after a failure.
 func (s testSender) after(events []gen.Op) (_ testSender, failed bool) {
-	s.accepts, s.streaks = copyOf(s.accepts), copyOf(s.streaks)
+	s.accepts, s.streaks, s.spared = copyOf(s.accepts), copyOf(s.streaks), copyOf(s.spared)
 	var again []testRequest
 	for _, c := range testCalls(events) {
 		n, _ := catchup.TestNumber(c.asked)
 		if n < s.first || n >= s.first+len(s.sent) { // of another sender
 			continue
 		}
-		r, node := s.sent[n-s.first], c.done.Node
+		r, node := s.sent[n-s.first].request, c.done.Node
+		if chosen := s.sent[n-s.first].node; chosen != node { // the run has sent it elsewhere
+			s.spared[chosen] = true
+		}
 		switch at := (objectAt{r.object, node}); {
 		case c.done.Type == histories.OK, c.done.Type == histories.Fail && slices.Contains(s.refusals, system.NoEffect(c.done.Error)):
 			s.accepts[at], s.streaks[node], s.last = true, streak{}, node
@@ -149,7 +164,7 @@ func (s testSender) route(r testRequest, nodes []string) string {
 	owners := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !s.accepts[objectAt{r.object, node}] })
 	for _, node := range slices.Concat([]string{r.node}, owners, []string{s.last}, nodes) {
 		accepts, answered := s.accepts[objectAt{r.object, node}]
-		if slices.Contains(nodes, node) && (accepts || !answered) && !s.streaks[node].hopeless() {
+		if slices.Contains(nodes, node) && (accepts || !answered) && !s.streaks[node].hopeless() && !s.spared[node] {
 			return node
 		}
 	}
@@ -222,7 +237,8 @@ func splitTests(finals []gen.Op) (tests, others []gen.Op) {
 
 // afterTests returns the generator of a plan whose rounds follow test requests. The plan gets the events of these
 // requests as a part of the load, and not among the final operations. The function requests gets the summary
-// of the load, and the nodes that answer.
+// of the load, and the nodes that answer. The requests get no patience, since the plan needs the time: a full
+// queue refuses all elements until it is drained.
 func afterTests[S any](p Params, requests func(load S, nodes []string) []testRequest, plan rounds.Plan[S]) gen.Generator {
 	type state struct {
 		load   S
@@ -258,6 +274,7 @@ func onlyTests(p Params, s testSender, requests func(nodes []string) []testReque
 	return rounds.Plan[testSender]{Next: func(sender testSender, past rounds.Past) (gen.Generator, testSender) {
 		if past.Rounds == 0 {
 			sender = s.with(requests(answeringNodes(p, past.Finals))...)
+			sender.patience = p.Recovery
 		}
 		return sender.next(p, past)
 	}}.Generator()

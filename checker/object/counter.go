@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/totals"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/kinds"
 )
@@ -85,7 +86,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 				return f.Unknown(fmt.Errorf("init %d: want a number between %d and %d", init, int64(-sumMax), int64(sumMax)))
 			}
 		}
-		all := counters{Findings: f, h: h, init: o.Init, inits: inits, byKey: map[int]*counter{}, work: sumsWork + sumsWorkPerOp*h.Len()}
+		all := counters{Findings: f, h: h, tests: catchup.TestsIn(h, checker.EndingOf(h).From), init: o.Init, inits: inits, byKey: map[int]*counter{}, work: sumsWork + sumsWorkPerOp*h.Len()}
 		for i := range h.Len() {
 			all.final = all.final || h.Final(i) && h.F(i) == "read"
 		}
@@ -158,6 +159,7 @@ type counters struct {
 	init        int64
 	inits       map[string]int64 // initial values in the place of init, by the names of keys
 	final       bool             // the history has reads of the final phase
+	tests       catchup.Tests
 	late        bool             // reads that are not final may lack adds
 	byKey       map[int]*counter // counters by History.KeyID
 	adds, reads int
@@ -324,7 +326,8 @@ func (s *counters) read(i int) error {
 	s.Key = display.Name(string(s.h.Key(begin)))
 	c := s.of(begin)
 	low, high := c.low.since(begin), c.high.since(begin)
-	if s.late && !s.h.Final(i) {
+	mayLag := s.late && (!s.h.Final(i) || s.tests.Before(begin) > 0) // a test request has had no time to spread
+	if mayLag {
 		low, high = c.least, c.most
 	} else {
 		s.tested = s.tested || c.sum > 0
@@ -334,7 +337,7 @@ func (s *counters) read(i int) error {
 		s.report(i, n, low.by, "least", low.value)
 	case n > -high.value:
 		s.report(i, n, high.by, "most", -high.value)
-	case s.h.Final(i):
+	case s.h.Final(i) && !mayLag:
 		c.finals = append(c.finals, finalRead{begin, i, n})
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 // This file accounts for test requests: the writes at each node that follow the recovery. The workload's checker
@@ -35,12 +36,62 @@ func (a *Account) unreadTests() bool {
 	return written > 0 && a.finalsServed == written && slices.ContainsFunc(a.finals, follows)
 }
 
+// A keyWrites has the outcomes of the requests of one name on one key.
+type keyWrites struct {
+	served   bool             // during the load
+	answered bool             // a test request has succeeded, or was rightly refused
+	failed   []histories.Span // the other test requests
+}
+
+// unwritableKey returns a sentence about a key whose test requests all nodes have failed for the recovery time, while they
+// performed others. Otherwise it returns "". The canaries would notice such a key only if the load happened to use it.
+func (j judge) unwritableKey(a *Account) string {
+	if !slices.ContainsFunc(a.tests, call.succeeded) || !slices.ContainsFunc(a.tests, func(c call) bool { return !c.succeeded() }) {
+		return ""
+	}
+	byKey, order := map[scope]*keyWrites{}, []scope(nil)
+	for c := range j.h.Spans() {
+		for _, key := range objectsOf(j.h, c.Begin) {
+			in := scope{class: class{f: j.h.F(c.Begin)}, key: key}
+			if byKey[in] == nil {
+				byKey[in], order = &keyWrites{}, append(order, in)
+			}
+			switch k := byKey[in]; {
+			case !j.h.Final(c.Begin):
+				k.served = k.served || c.Outcome == histories.OK
+			case !catchup.IsTest(j.h, c.Begin), c.End == histories.Never:
+			case c.Outcome == histories.OK, j.Declares(in.f, j.h.Error(c.End)):
+				k.answered = true
+			default:
+				k.failed = append(k.failed, c)
+			}
+		}
+	}
+	for _, in := range order {
+		k := byKey[in]
+		servedLater := a.Canaries != nil && slices.ContainsFunc(a.Canaries.calls, func(c call) bool { return in.contains(c.scope) && c.succeeded() })
+		if !k.served || k.answered || len(k.failed) < attemptsMin || servedLater {
+			continue
+		}
+		first, last := k.failed[0].Begin, k.failed[len(k.failed)-1].End
+		if lasted := (j.h.Time(last) - j.h.Time(first)).Duration(); lasted >= j.Recovery {
+			return fmt.Sprintf("op %d to op %d: no node performed any of %d %s for %v after the recovery (%.200s), although other keys were written. "+
+				"Either that key is stuck, or it needs a longer --recovery", first, last, len(k.failed), in, lasted.Round(time.Second/10), j.h.Error(last))
+		}
+	}
+	return ""
+}
+
 // noteTests lists the nodes whose writes after the recovery were checked, and those that acknowledged none. It names
 // no node that has given a right refusal, such as that of a standby.
 func (j judge) noteTests(a *Account) {
 	const writes = "the effects of writes after the recovery"
 	if a.tests == nil {
 		j.Skipped(writes + ": the run sent no test requests")
+		return
+	}
+	if why := j.unwritableKey(a); why != "" {
+		j.Stalled(why)
 		return
 	}
 	if a.unreadTests() {

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/catchup"
 )
 
 // The objects whose linearizability can be judged.
@@ -153,7 +154,7 @@ func plain(h histories.History) histories.History {
 }
 
 // converging answers whether all nodes return the same data at the end of h, long after the
-// last fault. It compares the reads of the final phase.
+// last fault. It compares the reads of the final phase, up to the first test request that follows one.
 func converging(h histories.History) Answer {
 	type answer struct{ node, value string }
 	type question struct{ f, key, value string }
@@ -161,6 +162,9 @@ func converging(h histories.History) Answer {
 	var order []question
 	ops := 0
 	for c := range h.Spans() {
+		if catchup.IsTest(h, c.Begin) && ops > 0 {
+			break
+		}
 		if !h.Final(c.Begin) || c.Outcome != histories.OK || !readOnly(h, c.Begin) {
 			continue
 		}

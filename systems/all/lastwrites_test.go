@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 // afterLoad is a time between the end of the load and the final operations.
@@ -103,6 +104,63 @@ func TestWritesThatANodeFailsAreNotListedAsChecked(t *testing.T) {
 	unchecked := func(s string) bool { return strings.HasPrefix(s, writes+"n3: it acknowledged none") }
 	if !slices.Contains(o.Checked, writes+"n1, n2") || !slices.ContainsFunc(o.Unchecked, unchecked) {
 		t.Errorf("checked %q, and not %q", o.Checked, o.Unchecked)
+	}
+}
+
+// The load has moved on to other keys, so the recovery probe never writes that one.
+func TestKeyThatTakesNoWritesStandsStill(t *testing.T) {
+	for workload, key := range map[string]string{"cas": `"k1"`, "list-append": `["append",1,`} {
+		stuck := func(op histories.Op) bool {
+			return op.Time > afterLoad && !gen.ReadOnly(op) && (string(op.Key) == key || strings.Contains(string(op.Value), key))
+		}
+		if o := subjectOf(anySystem(), workload, "", 1).run(t, behaviour{answer: answering(histories.Info, "timeout", stuck)}); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
+			t.Errorf("%s: %v", workload, o)
+		}
+	}
+}
+
+func TestReadOnlyNodeBesideAStandbyCostsNoTime(t *testing.T) {
+	sys := anySystem().System(targets.Params{})
+	sys.Nodes[2].ReadOnly = true
+	writeAtStandby := func(op histories.Op) bool { return op.Node == "n1" && !gen.ReadOnly(op) }
+	for _, workload := range []string{"register", "kafka"} {
+		o := subjectOf(targets.OfSystem(sys), workload, "", 1).run(t, behaviour{answer: answering(histories.Fail, string(system.NotLeader), writeAtStandby)})
+		if nodes, took := o.testRequests(); o.Verdict != checker.Valid || !slices.Equal(nodes, []string{"n2"}) || took > 2*time.Second {
+			t.Errorf("%s: %v, with test requests at %v for %v", workload, o, nodes, took)
+		}
+	}
+}
+
+// Each batch of writes waits for the replicas, and all batches share one time limit.
+func TestLagOfEachBatchDoesNotAddUpToTheLimit(t *testing.T) {
+	s := subjectOf(anySystem(), "watch", "", 1)
+	s.Recovery = 0
+	if o := s.run(t, behaviour{replica: atFollowers, lag: 8 * time.Second}); o.Verdict != checker.Valid {
+		t.Error(o)
+	}
+}
+
+// The first element becomes visible again within the recovery time, but two dequeues in a row take it and fail.
+func TestElementThatFailedDequeuesHideIsNotLost(t *testing.T) {
+	s := subjectOf(anySystem(), "queue", "exactly-once", 1)
+	var hidden raw
+	visible, failures := afterLoad, 0
+	requeues := func(tx *transaction, op histories.Op) any {
+		switch {
+		case op.F == "enqueue" && hidden == nil:
+			hidden = op.Value
+			return nil
+		case op.F != "dequeue" || string(op.Key) != `"k0"` || tx.now < visible || failures > 2:
+			return serveQueue(tx, op)
+		}
+		if failures++; failures > 2 {
+			return hidden
+		}
+		visible = tx.now.Add(s.Recovery * 9 / 10)
+		return system.NoEffect("connection reset")
+	}
+	if o := s.run(t, behaviour{service: requeues}); o.Verdict != checker.Valid {
+		t.Error(o)
 	}
 }
 

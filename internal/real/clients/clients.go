@@ -191,9 +191,7 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	idle.keep(op.Process, c)
 	// After an unknown outcome, the process has no further operations at any node. After a failed
 	// final operation, a client that never reconnects must not make the node look unrecovered.
-	// A standby refuses many test requests, and the start of a client for each would take too long.
-	_, test := catchup.TestNumber(op)
-	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final && !(test && done.Error == string(system.NotLeader))
+	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final && !g.refusesTest(op, done)
 	if spent && !shared {
 		if quick := took < g.cfg.Timeout/2; quick && !op.Final { // after a timeout, a start hardly lowers the load further
 			g.replenish(op.Node, waited > 0)
@@ -201,6 +199,15 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 		g.retire(op.Process)
 	}
 	return done
+}
+
+// refusesTest reports whether done is a node's right refusal of the test request op. There are many of these, and
+// the start of a client after each would take too long.
+func (g *Group) refusesTest(op, done histories.Op) bool {
+	_, test := catchup.TestNumber(op)
+	refusal := system.NoEffect(done.Error)
+	declares := func(r system.Request) bool { return r.F == op.F && slices.Contains(r.Refusals, refusal) }
+	return test && (refusal == system.NotLeader || slices.ContainsFunc(g.cfg.Requests, declares))
 }
 
 // timed returns done with the time that it has waited for the start of a client, and the time that its
