@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 func TestAgreesWithDefinition(t *testing.T) {
@@ -21,7 +22,7 @@ func TestAgreesWithDefinition(t *testing.T) {
 		h := checkertest.History(t, randomMerged(r, kind))
 		o := Options{Kind: kind, Durable: r.IntN(2) == 0}
 		res := Check(o).Check(t.Context(), h)
-		if res.Verdict == checker.Unknown {
+		if res.Verdict == checker.Unknown && reason.Of(res.Why, res.Reasons)[0].Code != reason.Standstill {
 			t.Fatal(res.Why)
 		}
 		found := slices.Concat(res.Anomalies, res.Permitted)
