@@ -99,7 +99,7 @@ func (c *check) describe() {
 		c.Vacuous("no write succeeded")
 	default:
 		c.Vacuous(spread.Reads("read").Unserved(c.h))
-		c.stalled().Report(c)
+		c.stalled(c.wants(causal) || c.wants(sequential)).Report(c)
 	}
 }
 

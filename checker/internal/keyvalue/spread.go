@@ -2,8 +2,9 @@ package keyvalue
 
 import "github.com/torture-harness/torture/checker/internal/spread"
 
-// stalled returns a Finding if the store has stopped to commit or to replicate.
-func (t *table) stalled() spread.Finding {
+// stalled returns a Finding if the store has stopped to commit or to replicate. converges means that
+// all nodes must order the writes of a key alike.
+func (t *table) stalled(converges bool) spread.Finding {
 	likely := t.likelySources()
 	call := func(i int32) spread.Call { return spread.Call{Begin: t.ops[i].begin, End: t.ops[i].end} }
 	writes, reads := make([][]spread.Call, len(t.keys)), make([][]spread.Read, len(t.keys))
@@ -23,6 +24,7 @@ func (t *table) stalled() spread.Finding {
 		}
 	}
 	tracker := spread.Track(t.h)
+	tracker.MayDiverge = !converges
 	for key := range t.keys {
 		tracker.AddKey(writes[key], reads[key])
 	}

@@ -90,6 +90,20 @@ func (t *Tracker) addLosses(writes []Call, reads []Read) {
 	}
 }
 
+// firstShown returns the first op that shows the source of r at the node of r.
+func (t *Tracker) firstShown(reads []Read, r Read) int32 {
+	first := r.End
+	if r.Source != Initial && t.nodeOf(r.Source) == t.nodeOf(r.Call) {
+		first = r.Source.End
+	}
+	for _, other := range reads {
+		if other.Source == r.Source && t.nodeOf(other.Call) == t.nodeOf(r.Call) {
+			first = min(first, other.End)
+		}
+	}
+	return first
+}
+
 // addOverdue accounts for the overdue reads of one key, unless their node answered again before the next test request.
 func (t *Tracker) addOverdue(writes []Call, reads []Read) {
 	if !t.healed {
@@ -111,9 +125,11 @@ func (t *Tracker) addOverdue(writes []Call, reads []Read) {
 		}
 	}
 	for _, r := range t.stalest(t.withKnownSources(overdue)) {
+		had := t.firstShown(reads, r)
 		for _, w := range writes {
 			// A store without real time may order the writes of two nodes in either way, but all nodes must then agree.
-			supersedes := t.Lists || r.Source == Initial || shown[w] || t.nodeOf(w) == t.nodeOf(r.Source)
+			// Where they need not agree, w must have begun after this node had the source.
+			supersedes := t.Lists || r.Source == Initial || shown[w] && (!t.MayDiverge || had < w.Begin) || t.nodeOf(w) == t.nodeOf(r.Source)
 			if supersedes && r.Source.End < w.Begin && w.End < r.Begin {
 				t.nodeOf(r.Call).lost.overdue.add(w, r.Call)
 			}

@@ -29,6 +29,8 @@ type Tracker struct {
 	Timeline
 	// Lists means that a key keeps all its writes, and that a Read names the last one.
 	Lists bool
+	// MayDiverge means that nodes may apply concurrent writes in different orders, and so disagree for ever.
+	MayDiverge bool
 
 	oneProcess bool // the history has only one client
 	routes     map[[2]string]*route

@@ -124,6 +124,31 @@ func TestOneKeyStandsStill(t *testing.T) {
 	}
 }
 
+// n1 and n2 each write, and in the end each returns the write of the other.
+func TestWritesThatCrossedMayDiverge(t *testing.T) {
+	for _, c := range []struct{ mayDiverge, crossed, stalls bool }{{true, true, false}, {true, false, true}, {false, true, true}} {
+		s := script{t: t}
+		read := func(node string) histories.Op { return histories.Op{Process: 1, F: "read", Node: node} }
+		overdue := func(op histories.Op) Call {
+			op.Final = true
+			return s.call(catchup.With(op, catchup.Overdue, true))
+		}
+		first := s.call(histories.Op{F: "write", Node: "n1"})
+		var reads []Read
+		if !c.crossed {
+			reads = append(reads, Read{s.call(read("n2")), first})
+		}
+		second := s.call(histories.Op{F: "write", Node: "n2"})
+		reads = append(reads, Read{overdue(read("n1")), second}, Read{overdue(read("n2")), first})
+		tracker := Track(s.History())
+		tracker.MayDiverge = c.mayDiverge
+		tracker.AddKey([]Call{first, second}, reads)
+		if got := tracker.Stalled(); (got.cause == standstill) != c.stalls {
+			t.Errorf("%+v: %+v", c, got)
+		}
+	}
+}
+
 // Each word has the node of an element's enqueue, and that of its dequeue.
 func TestSplitQueue(t *testing.T) {
 	for ways, split := range map[string]bool{

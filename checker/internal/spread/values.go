@@ -15,6 +15,7 @@ import (
 // or to replicate. A history with fewer than Enough writes may be an excerpt, and is not judged.
 func (shape Shape) Stalled(h histories.History) Finding {
 	l := linker{Tracker: Track(h), Shape: shape, byName: map[objectName]*object{}, writers: map[objectValue][]Call{}}
+	l.MayDiverge = true
 	tried, acknowledged := l.addWrites()
 	switch {
 	case tried < Enough:
