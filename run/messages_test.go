@@ -158,7 +158,7 @@ func TestWorkloadsOfMessages(t *testing.T) {
 		{"kafka", "", "loses its end", checker.Invalid, "inconsistent-offsets"},
 		{"kafka", "", "begins too early", checker.Invalid, "nonmonotonic-poll"},
 		{"kafka", "", "begins too late", checker.Invalid, "poll-skip"},
-		{"kafka", "", "lags at one node", checker.Vacuous, "at n3 stopped before offset"},
+		{"kafka", "", "lags at one node", checker.Unknown, "at n3 stopped before offset"},
 		{"kafka-txn", "", "", checker.Valid, ""},
 		{"kafka-txn", "", "has one leader", checker.Valid, ""},
 		{"kafka-txn", "", "drops", checker.Invalid, "lost-write"},
