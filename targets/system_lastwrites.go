@@ -35,7 +35,7 @@ type writeTest struct {
 	overdue   bool           // the latest reads were overdue
 }
 
-// A loadRequest is a kind of request that the load has had. The last writes are only of such kinds, since a user's
+// A loadRequest is a kind of request that the load has had. The last writes are only of such kinds. A user's
 // target may send other values than the workload from which it derives, or may keep writes away from some nodes.
 type loadRequest struct {
 	f, node string
