@@ -11,10 +11,10 @@ import (
 )
 
 // withLastWrites returns catchUp, followed by the operations of the workload's LastWrites if the nodes are those of a
-// real system. catchUp may be nil. A run with a judge program has no last writes, since that program may rely on
+// real system whose target asks for them. catchUp may be nil. A run with a judge program has no last writes, since that program may rely on
 // a state that no longer changes in the final phase.
 func (tr *Trial) withLastWrites(catchUp gen.Generator, canaries *canary.Phase) gen.Generator {
-	if canaries == nil || tr.Workload.LastWrites == nil || realsystem.JudgeOf(tr.System) != nil {
+	if canaries == nil || !tr.Target.SendsLastWrites || tr.Workload.LastWrites == nil || realsystem.JudgeOf(tr.System) != nil {
 		return catchUp
 	}
 	p, limit := tr.params, tr.catchUpLimit()

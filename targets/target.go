@@ -35,6 +35,9 @@ type Target struct {
 	System func(Params) system.System
 	// Connect returns a client of the System. A client program can take its place.
 	Connect system.Connect
+	// SendsLastWrites makes runs of the System send the operations of Workload.LastWrites. Writes then follow the first
+	// final reads, so set it only if no checker expects every final read to include all writes.
+	SendsLastWrites bool
 	// NodeCounts are the numbers of nodes among which hunts of the System draw. nil: only the default.
 	NodeCounts []int
 	// Findings are published defects of the System.
@@ -211,7 +214,7 @@ type Workload struct {
 	CatchUp func(Params) gen.Generator
 	// LastWrites returns further final operations for a real system: writes at each node, and the reads that verify
 	// them. They follow those of CatchUp, so they overwrite no evidence. Its generator learns of all events of clients
-	// from the start, and has a time limit of its own. nil: there are none.
+	// from the start, and has a time limit of its own. nil: there are none. A run uses it only with Target.SendsLastWrites.
 	LastWrites func(Params) gen.Generator
 	// Canaries returns the requests that test whether a real system serves again after the final
 	// operations. nil: the generator of Ops goes on.

@@ -18,7 +18,7 @@ func Systems() targets.Catalogue {
 		redis.Target,
 	}
 	for i := range c {
-		c[i].Builtin = true
+		c[i].Builtin, c[i].SendsLastWrites = true, true
 	}
 	return c
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/internal/testaid/interimtest"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
@@ -51,7 +52,7 @@ func anySystem() targets.Target {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		s.Nodes = append(s.Nodes, system.Node{Name: name, Role: "store", Image: system.Image{Ref: "store"}, Port: 1})
 	}
-	return targets.OfSystem(s)
+	return realsystem.OfSystem(s)
 }
 
 func subjectOf(target targets.Target, workload, model string, seed uint64) subject {

@@ -20,7 +20,7 @@ func (s Spec) WithSettings(t targets.Target, values map[string]string) (targets.
 	if err != nil {
 		return t, err
 	}
-	return s.Amended(targets.OfSystem(drawn))
+	return s.Amended(realsystem.OfSystem(drawn))
 }
 
 // draws reports whether seeds draw the settings that s leaves open.

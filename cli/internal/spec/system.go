@@ -97,7 +97,7 @@ func (s Spec) For(d realsystem.Declaration) (Spec, targets.Target) {
 	for _, n := range declared.Nodes {
 		s.Base.Services = append(s.Base.Services, n.Role)
 	}
-	t := targets.OfSystem(declared)
+	t := realsystem.OfSystem(declared)
 	if !s.Given("nemesis") {
 		s.Nemesis = strings.Join(append([]string{s.Nemesis}, DeclaredFaults(t, declared)...), ",")
 	}

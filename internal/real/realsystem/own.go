@@ -20,6 +20,7 @@ const OwnWorkload = "own"
 // connects it to the programs.
 func OfSystem(s system.System) targets.Target {
 	t := targets.OfSystem(s)
+	t.SendsLastWrites = true
 	if s.Generator == nil {
 		return t
 	}
