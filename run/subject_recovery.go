@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/recovery"
+	"github.com/torture-harness/torture/internal/refusal"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -46,8 +47,7 @@ func (tr *Trial) recoveryOptions() recovery.Options {
 	o.ReadOnly, o.Undeclared, o.External = gen.ReadOnly, tr.ownWorkload(), tr.Place.External
 	o.WordedErrors = recovery.HasWordedErrors(tr.Manifest.DiskVersion)
 	o.Declares = func(f, err string) bool {
-		declares := func(r system.Request) bool { return r.F == f && slices.Contains(r.Refusals, system.NoEffect(err)) }
-		return slices.ContainsFunc(tr.Workload.Requests, declares) || slices.Contains(tr.Target.Answers, err) || o.Undeclared && err == string(system.Mismatch)
+		return refusal.Declared(tr.Workload.Requests, f, err) || slices.Contains(tr.Target.Answers, err) || o.Undeclared && err == string(system.Mismatch)
 	}
 	return o
 }

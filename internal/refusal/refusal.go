@@ -16,7 +16,13 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/system"
 )
+
+// Declared reports whether one of a workload's requests declares err as a right answer to the operation f.
+func Declared(requests []system.Request, f, err string) bool {
+	return slices.ContainsFunc(requests, func(r system.Request) bool { return r.F == f && slices.Contains(r.Refusals, system.NoEffect(err)) })
+}
 
 // limits has the least numbers of refusals that make a series, among a number of consecutive occasions.
 // The smaller a share is, the more refusals it takes to tell it from an accident.

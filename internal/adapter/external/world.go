@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/real/clients"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/refusal"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -141,9 +141,7 @@ func (w *world) answers(done histories.Op) bool {
 	if done.Type != histories.Fail {
 		return done.Type == histories.OK
 	}
-	refusal := system.NoEffect(done.Error)
-	declares := func(r system.Request) bool { return r.F == done.F && slices.Contains(r.Refusals, refusal) }
-	return refusal == system.NotLeader || slices.ContainsFunc(w.tr.Workload.Requests, declares)
+	return done.Error == string(system.NotLeader) || refusal.Declared(w.tr.Workload.Requests, done.F, done.Error)
 }
 
 // silent returns the error for a node that has left an operation unanswered for a while. last is the latest attempt.

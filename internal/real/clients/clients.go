@@ -21,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/internal/real/canary"
 	"github.com/torture-harness/torture/internal/real/padding"
 	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/refusal"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -205,9 +206,7 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 // the start of a client after each would take too long.
 func (g *Group) refusesTest(op, done histories.Op) bool {
 	_, test := catchup.TestNumber(op)
-	refusal := system.NoEffect(done.Error)
-	declares := func(r system.Request) bool { return r.F == op.F && slices.Contains(r.Refusals, refusal) }
-	return test && (refusal == system.NotLeader || slices.ContainsFunc(g.cfg.Requests, declares))
+	return test && (done.Error == string(system.NotLeader) || refusal.Declared(g.cfg.Requests, op.F, done.Error))
 }
 
 // timed returns done with the time that it has waited for the start of a client, and the time that its
