@@ -146,8 +146,7 @@ func (m *monotonicKeys) anomaly(cycle cycles.Cycle) checker.Anomaly {
 	return a
 }
 
-// stalled returns the reason for a vacuous verdict if reads have ceased to show the numbers that updates
-// return, and else "".
+// stalled reports a standstill if reads have ceased to show the numbers that updates return.
 func (m *monotonicKeys) stalled() spread.Finding {
 	numbers := func(ofReads bool) func(histories.Span, func(object, value []byte)) {
 		return func(s histories.Span, yield func(object, value []byte)) {

@@ -37,6 +37,13 @@ func Independent(stats map[string]any, why string) string {
 	return why
 }
 
+// TestedStat names the statistic of the part recovery that lists the nodes whose test requests were read back. Only
+// package verdict knows whether the workload's checker has judged these reads, so it adds TestedWrites to the result.
+const TestedStat = "tested-nodes"
+
+// TestedWrites is the property that test requests check, as results list it.
+const TestedWrites = "the effects of writes after the recovery"
+
 // ShareOfStat names a statistic of a part that repeats a share of another part's judgement. Its value is the name of that part,
 // which has the anomalies and gives the reasons. Such a part has no effect on the verdict of the whole.
 const ShareOfStat = "share-of"

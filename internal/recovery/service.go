@@ -21,7 +21,9 @@ func Service(o Options) checker.Checker {
 		if ended {
 			j.judgeService()
 		}
-		maps.DeleteFunc(j.Stats, func(name string, _ any) bool { return name == byClassStat || name == reason.UndecidedStat })
+		maps.DeleteFunc(j.Stats, func(name string, _ any) bool {
+			return name == byClassStat || name == reason.UndecidedStat || name == reason.TestedStat
+		})
 		j.Stats[reason.ShareOfStat] = whole
 		return j.Result()
 	})

@@ -3,15 +3,15 @@ package recovery
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/reason"
 )
 
 // This file accounts for test requests: the writes at each node that follow the recovery. The workload's checker
-// judges their effects.
+// judges their effects. The only rule here is that of a key that no node can write any more.
 
 func (c call) succeeded() bool { return c.outcome == histories.OK }
 
@@ -22,18 +22,6 @@ func (a *Account) testsFailedFor() time.Duration {
 		return 0
 	}
 	return min(a.Recovery, (a.tests[len(a.tests)-1].ended - a.tests[0].began).Duration())
-}
-
-// unreadTests reports whether final operations have followed the last acknowledged test request, and all have failed.
-func (a *Account) unreadTests() bool {
-	written := histories.Time(0)
-	for _, c := range a.tests {
-		if c.succeeded() {
-			written = c.ended
-		}
-	}
-	follows := func(f *finalOp) bool { return f.last.began >= written }
-	return written > 0 && a.finalsServed == written && slices.ContainsFunc(a.finals, follows)
 }
 
 // A keyWrites has the outcomes of the requests of one name on one key.
@@ -82,10 +70,39 @@ func (j judge) unwritableKey(a *Account) string {
 	return ""
 }
 
-// noteTests lists the nodes whose writes after the recovery were checked, and those that acknowledged none. It names
-// no node that has given a right refusal, such as that of a standby.
+// readBack returns the nodes with an acknowledged test request whose effect a later final operation could see. In a
+// workload without such operations, as that of unique ids, the answer to a test request is its whole effect.
+func (j judge) readBack() (nodes map[string]bool) {
+	var written, followers []histories.Span
+	needsRead := false
+	for c := range j.h.Spans() {
+		switch test := catchup.IsTest(j.h, c.Begin); {
+		case !j.h.Final(c.Begin):
+		case test && c.Outcome == histories.OK:
+			written = append(written, c)
+		case !test:
+			needsRead = needsRead || written != nil || j.ReadOnly(j.h.At(c.Begin))
+			if written != nil && c.Outcome == histories.OK {
+				followers = append(followers, c)
+			}
+		}
+	}
+	nodes = map[string]bool{}
+	for _, write := range written {
+		node, keys := j.h.Node(write.Begin), objectsOf(j.h, write.Begin)
+		isWritten := func(key string) bool { return key == "" || slices.Contains(keys, key) || slices.Contains(keys, "") }
+		sees := func(c histories.Span) bool {
+			return c.End > write.End && slices.ContainsFunc(objectsOf(j.h, c.Begin), isWritten)
+		}
+		nodes[node] = nodes[node] || !needsRead || slices.ContainsFunc(followers, sees)
+	}
+	return nodes
+}
+
+// noteTests records the nodes whose writes after the recovery were read back, and lists the other nodes that take writes
+// as unchecked. It names no node that has given a right refusal, such as that of a standby.
 func (j judge) noteTests(a *Account) {
-	const writes = "the effects of writes after the recovery"
+	const writes = reason.TestedWrites
 	if a.tests == nil {
 		j.Skipped(writes + ": the run sent no test requests")
 		return
@@ -94,24 +111,23 @@ func (j judge) noteTests(a *Account) {
 		j.Stalled(why)
 		return
 	}
-	if a.unreadTests() {
-		j.Skipped(writes + ": the reads that followed them failed")
-		return
-	}
-	var checked []string
+	var tested []string
+	readBack, refused := j.readBack(), func(c call) bool { return c.redirected() || a.Declares(c.f, c.err) }
 	for _, node := range j.Nodes {
-		here := slices.DeleteFunc(slices.Clone(a.tests), func(c call) bool { return c.node != node })
-		switch refuses := func(c call) bool { return c.redirected() || a.Declares(c.f, c.err) }; {
+		switch here := slices.DeleteFunc(slices.Clone(a.tests), func(c call) bool { return c.node != node }); {
+		case readBack[node]:
+			tested = append(tested, node)
 		case slices.ContainsFunc(here, call.succeeded):
-			checked = append(checked, node)
-		case len(here) > 0 && !slices.ContainsFunc(here, refuses):
+			j.Skipped(fmt.Sprintf("%s at %s: no successful read followed them", writes, node))
+		case len(here) == 0 && a.successes[scope{class: a.tests[0].class, node: node}] > 0:
+			j.Skipped(fmt.Sprintf("%s at %s: it got no test request", writes, node))
+		case len(here) > 0 && !slices.ContainsFunc(here, refused):
 			j.Skipped(fmt.Sprintf("%s at %s: it acknowledged none of %d (%.200s)", writes, node, len(here), here[len(here)-1].err))
 		}
 	}
-	switch {
-	case checked != nil:
-		j.Looked(writes + " at " + strings.Join(checked, ", "))
-	case !slices.ContainsFunc(a.tests, func(c call) bool { return !c.redirected() }):
-		j.Skipped(writes + ": all nodes answered not-leader")
+	if tested != nil {
+		j.Stats[reason.TestedStat] = tested
+	} else if !slices.ContainsFunc(a.tests, func(c call) bool { return !refused(c) }) {
+		j.Skipped(fmt.Sprintf("%s: the nodes refused all %d (%.200s)", writes, len(a.tests), a.tests[len(a.tests)-1].err))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
@@ -83,7 +84,25 @@ func Decide(r checker.Result, h histories.History, c Circumstances) checker.Resu
 	if e.r.Verdict == checker.Vacuous {
 		e.because(append(Reasons(e.r), reason.Of(writeError(h), nil)...)...)
 	}
+	e.listTestedWrites()
 	return e.r
+}
+
+// listTestedWrites lists the writes after the recovery as checked if the workload's checker has a verdict, and
+// otherwise as unchecked.
+func (e *evidence) listTestedWrites() {
+	for _, part := range e.r.Parts {
+		nodes, tested := part.Stats[reason.TestedStat].([]string)
+		if !tested {
+			continue
+		}
+		what := reason.TestedWrites + " at " + strings.Join(nodes, ", ")
+		if v := e.r.Parts[0].Verdict; v == checker.Valid || v == checker.Invalid {
+			e.r.Checked = append(slices.Clip(e.r.Checked), what)
+		} else {
+			e.r.Unchecked = append(slices.Clip(e.r.Unchecked), what+": the workload's checker has no verdict")
+		}
+	}
 }
 
 // Reasons returns the reasons for the verdict of r.

@@ -1,6 +1,7 @@
 package all
 
 import (
+	"context"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/real/realsystem"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -87,7 +89,11 @@ func TestEachNodeThatAcceptsWritesGetsSomeWithinTwoSeconds(t *testing.T) {
 				t.Errorf("%s: %v, with test requests at %v for %v; want %v", c.name, o, nodes, took, c.accepting)
 			}
 			want := "the effects of writes after the recovery at " + strings.Join(c.accepting, ", ")
-			if s.Workload != "lock" && !slices.Contains(o.Checked, want) { // a lock's test requests must be refused
+			if s.Workload == "lock" { // its test requests must be refused
+				if !hasPrefix(o.Unchecked, "the effects of writes after the recovery: the nodes refused all") {
+					t.Errorf("%s: the refused requests are not among the unchecked %q", c.name, o.Unchecked)
+				}
+			} else if !slices.Contains(o.Checked, want) {
 				t.Errorf("%s: checked %q, want %q", c.name, o.Checked, want)
 			}
 		}
@@ -101,9 +107,61 @@ func TestWritesThatANodeFailsAreNotListedAsChecked(t *testing.T) {
 		t.Errorf("%v, with test requests for %v", o, took)
 	}
 	const writes = "the effects of writes after the recovery at "
-	unchecked := func(s string) bool { return strings.HasPrefix(s, writes+"n3: it acknowledged none") }
-	if !slices.Contains(o.Checked, writes+"n1, n2") || !slices.ContainsFunc(o.Unchecked, unchecked) {
+	if !slices.Contains(o.Checked, writes+"n1, n2") || !hasPrefix(o.Unchecked, writes+"n3: it acknowledged none") {
 		t.Errorf("checked %q, and not %q", o.Checked, o.Unchecked)
+	}
+}
+
+func hasPrefix(all []string, prefix string) bool {
+	return slices.ContainsFunc(all, func(s string) bool { return strings.HasPrefix(s, prefix) })
+}
+
+func TestWritesAreCheckedOnlyIfTheyWereReadAndJudged(t *testing.T) {
+	const writes = "the effects of writes after the recovery"
+	s := subjectOf(anySystem(), "register", "", 1)
+	o := s.run(t, behaviour{})
+	tested := 0
+	for c := range o.history.Spans() {
+		if catchup.IsTest(o.history, c.Begin) {
+			tested = c.Begin
+			break
+		}
+	}
+	var ofOtherKey histories.Builder
+	for i, op := range o.history.All() {
+		if i > tested && op.Final && op.F == "read" {
+			op.Key = histories.Encode("unrelated")
+			if op.Type == histories.OK {
+				op.Value = histories.Encode(nil)
+			}
+		}
+		if err := ofOtherKey.Add(op); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if r := o.trial.Checker().Check(t.Context(), ofOtherKey.History()); hasPrefix(r.Checked, writes) || !slices.Contains(r.Unchecked, writes+" at n2: no successful read followed them") {
+		t.Errorf("with reads of another key: checked %q, and not %q", r.Checked, r.Unchecked)
+	}
+
+	o.trial.Workload.Checker = func(targets.Params) checker.Checker {
+		return checker.Func(func(context.Context, histories.History) checker.Result {
+			return checker.Result{Checker: "undecided", Why: "it ran out of time"}
+		})
+	}
+	if r := o.trial.Checker().Check(t.Context(), o.history); hasPrefix(r.Checked, writes) || !hasPrefix(r.Unchecked, writes+" at n1, n2, n3") {
+		t.Errorf("without a verdict: checked %q, and not %q", r.Checked, r.Unchecked)
+	}
+}
+
+// The checker of a target in Go may rely on a state that no longer changes during the final reads.
+func TestTargetInGoGetsLastWritesOnlyIfItAsks(t *testing.T) {
+	for _, asks := range []bool{false, true} {
+		target := targets.OfSystem(anySystem().System(targets.Params{}))
+		target.SendsLastWrites = asks
+		o := subjectOf(target, "set", "", 1).run(t, behaviour{})
+		if nodes, _ := o.testRequests(); o.Verdict != checker.Valid || asks != (nodes != nil) || asks == hasPrefix(o.Unchecked, "the effects of writes") {
+			t.Errorf("SendsLastWrites %v: %v, with test requests at %v; not checked: %q", asks, o, nodes, o.Unchecked)
+		}
 	}
 }
 
@@ -124,7 +182,7 @@ func TestReadOnlyNodeBesideAStandbyCostsNoTime(t *testing.T) {
 	sys.Nodes[2].ReadOnly = true
 	writeAtStandby := func(op histories.Op) bool { return op.Node == "n1" && !gen.ReadOnly(op) }
 	for _, workload := range []string{"register", "kafka"} {
-		o := subjectOf(targets.OfSystem(sys), workload, "", 1).run(t, behaviour{answer: answering(histories.Fail, string(system.NotLeader), writeAtStandby)})
+		o := subjectOf(realsystem.OfSystem(sys), workload, "", 1).run(t, behaviour{answer: answering(histories.Fail, string(system.NotLeader), writeAtStandby)})
 		if nodes, took := o.testRequests(); o.Verdict != checker.Valid || !slices.Equal(nodes, []string{"n2"}) || took > 2*time.Second {
 			t.Errorf("%s: %v, with test requests at %v for %v", workload, o, nodes, took)
 		}
