@@ -31,6 +31,11 @@ type check struct {
 // wants reports whether the options name the model.
 func (c *check) wants(model string) bool { return slices.Contains(c.wanted, model) }
 
+// implies reports whether the options name the model, or a stronger one.
+func (c *check) implies(model string) bool {
+	return slices.ContainsFunc(c.wanted, func(wanted string) bool { return wanted == model || stronger(wanted, model) })
+}
+
 // budget returns the number of steps that a search may take. A short history counts as one of
 // 4,096 operations.
 func (c *check) budget() int { return min(c.options.Budget, budgetMax) * max(len(c.ops), 1<<12) }
@@ -99,7 +104,7 @@ func (c *check) describe() {
 		c.Vacuous("no write succeeded")
 	default:
 		c.Vacuous(spread.Reads("read").Unserved(c.h))
-		c.stalled(c.wants(causal) || c.wants(sequential)).Report(c)
+		c.stalled(c.implies(causal), c.implies(writesFollowReads)).Report(c)
 	}
 }
 

@@ -3,8 +3,8 @@ package keyvalue
 import "github.com/torture-harness/torture/checker/internal/spread"
 
 // stalled returns a Finding if the store has stopped to commit or to replicate. converges means that
-// all nodes must order the writes of a key alike.
-func (t *table) stalled(converges bool) spread.Finding {
+// all nodes must order the writes of a key alike. followsReads means that a write must follow what its session has read.
+func (t *table) stalled(converges, followsReads bool) spread.Finding {
 	likely := t.likelySources()
 	call := func(i int32) spread.Call { return spread.Call{Begin: t.ops[i].begin, End: t.ops[i].end} }
 	writes, reads := make([][]spread.Call, len(t.keys)), make([][]spread.Read, len(t.keys))
@@ -24,7 +24,7 @@ func (t *table) stalled(converges bool) spread.Finding {
 		}
 	}
 	tracker := spread.Track(t.h)
-	tracker.MayDiverge = !converges
+	tracker.MayDiverge, tracker.WritesFollowReads = !converges, followsReads
 	for key := range t.keys {
 		tracker.AddKey(writes[key], reads[key])
 	}

@@ -127,9 +127,13 @@ func (t *Tracker) addOverdue(writes []Call, reads []Read) {
 	for _, r := range t.stalest(t.withKnownSources(overdue)) {
 		had := t.firstShown(reads, r)
 		for _, w := range writes {
+			precedes := func(other Read) bool {
+				return other.Source == r.Source && other.End < w.Begin && t.h.Process(int(other.Begin)) == t.h.Process(int(w.Begin))
+			}
 			// A store without real time may order the writes of two nodes in either way, but all nodes must then agree.
-			// Where they need not agree, w must have begun after this node had the source.
-			supersedes := t.Lists || r.Source == Initial || shown[w] && (!t.MayDiverge || had < w.Begin) || t.nodeOf(w) == t.nodeOf(r.Source)
+			// Where they need not agree, w must have begun after this node had the source, or after its own process had read it.
+			supersedes := t.Lists || r.Source == Initial || t.nodeOf(w) == t.nodeOf(r.Source) ||
+				shown[w] && (!t.MayDiverge || had < w.Begin || t.WritesFollowReads && slices.ContainsFunc(reads, precedes))
 			if supersedes && r.Source.End < w.Begin && w.End < r.Begin {
 				t.nodeOf(r.Call).lost.overdue.add(w, r.Call)
 			}

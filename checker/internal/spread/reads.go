@@ -31,6 +31,8 @@ type Tracker struct {
 	Lists bool
 	// MayDiverge means that nodes may apply concurrent writes in different orders, and so disagree for ever.
 	MayDiverge bool
+	// WritesFollowReads means that all nodes apply a write after those that its process had read.
+	WritesFollowReads bool
 
 	oneProcess bool // the history has only one client
 	routes     map[[2]string]*route
