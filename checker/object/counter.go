@@ -93,6 +93,9 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 		if all.late = (all.final || h.Completeness().Incomplete()) && !o.Strict; all.late {
 			f.Skipped("whether reads before the final ones lack adds (--option strict=true checks that)")
 		}
+		if all.late && all.tests != nil {
+			f.Skipped("whether the reads after test requests lack adds (--option strict=true checks that)")
+		}
 		others := map[string]bool{}
 		for i := range h.Len() {
 			if i%4096 == 0 && ctx.Err() != nil {
