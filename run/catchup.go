@@ -17,6 +17,10 @@ const jobsPatience = 3
 // defaults, the wait equals that of eventual-set. A short timeout of redelivery hardly shortens it, since a broker may check it rarely.
 const jobsTimeouts = 65
 
+// drainRecoveries is the least time limit of a queue's drain, as a multiple of the recovery time. Each failed dequeue may
+// hide an element for one recovery time, and the drain calls a missing element lost near its limit.
+const drainRecoveries = 5
+
 // awaitsJobs reports whether the run has the workload jobs. Its rereads take the place of the pause for recovery,
 // so that they see when the backlog has drained.
 func (tr *Trial) awaitsJobs() bool {
@@ -28,6 +32,8 @@ func (tr *Trial) catchUpLimit() time.Duration {
 	switch {
 	case tr.Workload.Name == targets.EventualSet && tr.Manifest.DefaultRecovery:
 		return jobsPatience * tr.extendedPatience()
+	case tr.Workload.Builtin() && tr.Workload.Name == "queue":
+		return max(tr.extendedPatience(), drainRecoveries*tr.Manifest.Recovery)
 	case tr.awaitsJobs():
 		return 2*tr.Manifest.Recovery + jobsTimeouts*tr.Manifest.Timeout
 	}
