@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/jsontext"
 	"github.com/torture-harness/torture/internal/rounds"
+	"github.com/torture-harness/torture/system"
 )
 
 // lastWrites describes the Workload.LastWrites of a workload whose writes can be read back. The writes are test
@@ -22,6 +23,29 @@ type lastWrites struct {
 	perNode    int  // the least number of writes for each node; 0 means testsPerNode
 	overwrites bool // a write hides the one before, so a batch has at most one for each object
 	opaque     bool // a read does not show whether it includes a certain write, so it is never repeated
+	// revisions are the workload's other kinds of writes, which need a known state. Each changes the objects of an
+	// acknowledged batch once more, unless the guarantee allows lag, or no such write has succeeded in the load.
+	revisions []revision
+}
+
+// A revision is a write that changes what an earlier test request has written.
+type revision struct {
+	f     string
+	value func(written json.RawMessage, n int) json.RawMessage // nil: it has no argument
+}
+
+// requests returns a request for each acknowledged write, at the node of that write.
+func (r revision) requests(writes []testCall) (all []testRequest) {
+	for _, write := range writes {
+		all = append(all, testRequest{node: write.done.Node, object: string(write.asked.Key), op: func(n int) gen.Op {
+			op := gen.Op{F: r.f, Key: write.asked.Key}
+			if r.value != nil {
+				op.Value = r.value(write.asked.Value, n)
+			}
+			return op
+		}})
+	}
+	return all
 }
 
 // writeTest is the progress of lastWrites.
@@ -29,6 +53,9 @@ type writeTest struct {
 	load      []loadRequest
 	later     []testRequest
 	batchSize int
+	revisions []revision      // those that the load has had
+	revising  [][]testRequest // the batches that still revise the latest writes
+	revised   bool            // the latest batch was one of them
 	sender    testSender
 	writing   bool
 	written   histories.Time // when the writes of the latest batch ended
@@ -68,7 +95,10 @@ func (l lastWrites) generator(p Params) gen.Generator {
 		Next: func(t writeTest, past rounds.Past) (gen.Generator, writeTest) {
 			if past.Rounds == 0 {
 				t.later, t.batchSize = l.requests(p, t.load, past.Finals)
-				t.sender = testSender{patience: stallLimit(p), spared: map[string]bool{}}
+				t.sender = testSender{refusals: []system.NoEffect{system.Mismatch}, patience: stallLimit(p), spared: map[string]bool{}}
+				t.revisions = slices.DeleteFunc(slices.Clone(l.revisions), func(r revision) bool {
+					return p.CatchUpLimit > 0 || !slices.Contains(t.load, loadRequest{f: r.f, event: histories.OK})
+				})
 				for _, node := range p.Nodes {
 					t.sender.spared[node] = !slices.ContainsFunc(t.later, func(r testRequest) bool { return r.node == node })
 				}
@@ -115,6 +145,11 @@ func (t *writeTest) next(p Params, past rounds.Past) (round gen.Generator) {
 			return round
 		}
 		t.writing, t.written = false, past.Now
+		if writes := lastBatch(past.Finals).writes; !t.revised && len(writes) > 0 {
+			for _, r := range t.revisions {
+				t.revising = append(slices.Clip(t.revising), r.requests(writes))
+			}
+		}
 	}
 	if past.Rounds > 0 {
 		reads, repeats := lastBatch(past.Finals).dueReads(p)
@@ -128,11 +163,15 @@ func (t *writeTest) next(p Params, past rounds.Past) (round gen.Generator) {
 		}
 	}
 	lagsTooMuch := p.CatchUpLimit > 0 && past.Waited > p.CatchUpLimit/3 // a further batch might not arrive within the limit
-	if len(t.later) == 0 || t.overdue || lagsTooMuch || past.Rounds > 0 && t.sender.last == "" {
+	if len(t.later)+len(t.revising) == 0 || t.overdue || lagsTooMuch || past.Rounds > 0 && t.sender.last == "" {
 		return nil
 	}
-	n := min(t.batchSize, len(t.later))
-	t.sender, t.later, t.writing = t.sender.with(t.later[:n]...), t.later[n:], true
+	if t.writing, t.revised = true, len(t.revising) > 0; t.revised {
+		t.sender, t.revising = t.sender.with(t.revising[0]...), t.revising[1:]
+	} else {
+		n := min(t.batchSize, len(t.later))
+		t.sender, t.later = t.sender.with(t.later[:n]...), t.later[n:]
+	}
 	round, t.sender = t.sender.next(p, past)
 	return round
 }

@@ -88,7 +88,12 @@ func linearizableRegisters(name, doc string, menu Menu, ops func(Params) gen.Gen
 }
 
 var (
-	lastRegisterWrites = lastWrites{objects: onFirstKeys(storing("write")), overwrites: true}
+	lastRegisterWrites = lastWrites{objects: onFirstKeys(storing("write")), overwrites: true, revisions: []revision{
+		{casRequest.F, func(written json.RawMessage, n int) json.RawMessage {
+			return histories.Encode([]json.RawMessage{written, testValue(n)})
+		}},
+		{deleteRegisterRequest.F, nil},
+	}}
 	// lastAppends continues the first lists and the latest ones. If a list has lost its end, it then has two versions.
 	lastAppends = lastWrites{objects: func(p Params, reads []gen.Op) []func(int) gen.Op {
 		appends := onFirstKeys(func(key string, n int) gen.Op {

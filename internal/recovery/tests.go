@@ -32,7 +32,7 @@ type keyWrites struct {
 }
 
 // unwritableKey returns a sentence about a key whose test requests all nodes have failed for the recovery time, while they
-// performed others. Otherwise it returns "". The canaries would notice such a key only if the load happened to use it.
+// acknowledged others. Otherwise it returns "". The canaries would notice such a key only if the load happened to use it.
 func (j judge) unwritableKey(a *Account) string {
 	if !slices.ContainsFunc(a.tests, call.succeeded) || !slices.ContainsFunc(a.tests, func(c call) bool { return !c.succeeded() }) {
 		return ""
@@ -58,12 +58,12 @@ func (j judge) unwritableKey(a *Account) string {
 	for _, in := range order {
 		k := byKey[in]
 		servedLater := a.Canaries != nil && slices.ContainsFunc(a.Canaries.calls, func(c call) bool { return in.contains(c.scope) && c.succeeded() })
-		if !k.served || k.answered || len(k.failed) < attemptsMin || servedLater {
+		if !k.served || k.answered || len(k.failed) < 2 || servedLater {
 			continue
 		}
 		first, last := k.failed[0].Begin, k.failed[len(k.failed)-1].End
 		if lasted := (j.h.Time(last) - j.h.Time(first)).Duration(); lasted >= j.Recovery {
-			return fmt.Sprintf("op %d to op %d: no node performed any of %d %s for %v after the recovery (%.200s), although other keys were written. "+
+			return fmt.Sprintf("op %d to op %d: no node acknowledged any of %d %s for %v after the recovery (%.200s), although other keys were written. "+
 				"Either that key is stuck, or it needs a longer --recovery", first, last, len(k.failed), in, lasted.Round(time.Second/10), j.h.Error(last))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/catchup"
 	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -45,6 +46,24 @@ func TestDefectThatBeginsAfterTheLoadIsNeitherValidNorVacuous(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOneKindOfWriteThatHasNoEffectAfterTheLoadIsFound(t *testing.T) {
+	for _, c := range []struct{ workload, f string }{{"cas", "write"}, {"cas", "cas"}, {"cas", "delete"}, {"register", "delete"}} {
+		for _, node := range []string{"n1", "n2", "n3"} {
+			s := subjectOf(anySystem(), c.workload, "", 1)
+			s.Variants = []string{variant.Deletes}
+			ignoring := func(tx *transaction, op histories.Op) any {
+				if tx.now > afterLoad && op.F == c.f && op.Node == node {
+					return nil
+				}
+				return services[c.workload](tx, op)
+			}
+			if o := s.run(t, behaviour{service: ignoring}); o.Verdict != checker.Invalid {
+				t.Errorf("%s: %s ignores each %s: %v", c.workload, node, c.f, o)
+			}
+		}
+	}
 }
 
 // testRequests returns the nodes that have performed a test request of o, and the time from the first such request
@@ -171,8 +190,15 @@ func TestKeyThatTakesNoWritesStandsStill(t *testing.T) {
 		stuck := func(op histories.Op) bool {
 			return op.Time > afterLoad && !gen.ReadOnly(op) && (string(op.Key) == key || strings.Contains(string(op.Value), key))
 		}
-		if o := subjectOf(anySystem(), workload, "", 1).run(t, behaviour{answer: answering(histories.Info, "timeout", stuck)}); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
-			t.Errorf("%s: %v", workload, o)
+		single := anySystem().System(targets.Params{})
+		single.Nodes = single.Nodes[:1]
+		slow := subjectOf(realsystem.OfSystem(single), workload, "", 1)
+		slow.Timeout, slow.Clients = 1500*time.Millisecond, 30 // only a few attempts fit into their time
+		for _, s := range []subject{subjectOf(anySystem(), workload, "", 1), slow} {
+			o := s.run(t, behaviour{faultless: s.Timeout == slow.Timeout, answer: answering(histories.Info, "timeout", stuck)})
+			if !o.standsStill() || !strings.Contains(o.Why, "although other keys were written") {
+				t.Errorf("%s, timeout %v: %v", workload, s.Timeout, o)
+			}
 		}
 	}
 }
@@ -200,10 +226,20 @@ func TestLagOfEachBatchDoesNotAddUpToTheLimit(t *testing.T) {
 
 // The first element becomes visible again within the recovery time, but two dequeues in a row take it and fail.
 func TestElementThatFailedDequeuesHideIsNotLost(t *testing.T) {
-	s := subjectOf(anySystem(), "queue", "exactly-once", 1)
+	for _, recovery := range []time.Duration{2 * time.Second, 8 * time.Second} {
+		s := subjectOf(anySystem(), "queue", "exactly-once", 1)
+		s.Recovery = recovery
+		if o := s.run(t, behaviour{service: hidingTwice(recovery * 9 / 10)}); o.Verdict != checker.Valid {
+			t.Errorf("recovery time %v: %v", recovery, o)
+		}
+	}
+}
+
+// hidingTwice returns a queue whose first element is invisible for a time after each of two failed final dequeues.
+func hidingTwice(invisible time.Duration) service {
 	var hidden raw
 	visible, failures := afterLoad, 0
-	requeues := func(tx *transaction, op histories.Op) any {
+	return func(tx *transaction, op histories.Op) any {
 		switch {
 		case op.F == "enqueue" && hidden == nil:
 			hidden = op.Value
@@ -214,11 +250,8 @@ func TestElementThatFailedDequeuesHideIsNotLost(t *testing.T) {
 		if failures++; failures > 2 {
 			return hidden
 		}
-		visible = tx.now.Add(s.Recovery * 9 / 10)
+		visible = tx.now.Add(invisible)
 		return system.NoEffect("connection reset")
-	}
-	if o := s.run(t, behaviour{service: requeues}); o.Verdict != checker.Valid {
-		t.Error(o)
 	}
 }
 
