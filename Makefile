@@ -57,7 +57,7 @@ lint-python:
 # Debian's eslint finds its modules by NODE_PATH if node is not Debian's own.
 lint-page:
 	$(or $(wildcard /usr/bin/tsc),tsc) --project report/ui
-	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix --config report/ui/.eslintrc.json report/ui internal/tracker
+	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix --config report/ui/.eslintrc.json report/ui internal/results/tracker
 
 selftest: ## find every planted bug but the rare ones, by simulating and by exploring; WORKERS=1 leaves processors free
 	go run ./cmd/torture $(SELFTEST) --within 300

@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // All returns a checker that runs every part and combines their Results. The verdict is

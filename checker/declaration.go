@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Declaration describes a checker: its name, options and kinds of anomalies. Write a

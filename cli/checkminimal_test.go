@@ -14,10 +14,10 @@ import (
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/excerpt"
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/filecheck"
-	"github.com/torture-harness/torture/cli/internal/filecheck/filechecktest"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/results/filecheck"
+	"github.com/torture-harness/torture/internal/results/filecheck/filechecktest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 

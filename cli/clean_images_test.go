@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // The engine is scripted, since these commands would remove a developer's images from a real one.

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"github.com/torture-harness/torture/cli/internal/classify"
-	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/layout"
-	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/results/classify"
+	"github.com/torture-harness/torture/internal/results/filecheck"
+	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/report"
 )
 

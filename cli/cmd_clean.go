@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 func newCleanCommand(a *app) *cobra.Command {

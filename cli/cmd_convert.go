@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/verdict"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/runs/verdict"
 	"github.com/torture-harness/torture/report"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/findings"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 func newFindingsCommand(a *app) *cobra.Command {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/runs/containers"
 )
 
 func newHuntPodCommand() *cobra.Command {

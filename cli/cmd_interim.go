@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/interimcheck"
-	"github.com/torture-harness/torture/internal/proc"
+	"github.com/torture-harness/torture/internal/base/proc"
 )
 
 func newInterimCommand(a *app) *cobra.Command {

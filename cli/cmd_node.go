@@ -15,7 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/host"
-	"github.com/torture-harness/torture/internal/real/relay"
+	"github.com/torture-harness/torture/internal/worlds/relay"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/torture-harness/torture/cli/internal/findings"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/adapter/containers"
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/docker/images"
-	"github.com/torture-harness/torture/internal/adapter/external"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/targets"
 )
 

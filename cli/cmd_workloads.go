@@ -12,9 +12,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/layout"
-	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/program"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/report"
 )
 

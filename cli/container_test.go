@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets/all"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/system/compose"
 )

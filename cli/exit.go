@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/process"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
 )
 

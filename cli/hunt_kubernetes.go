@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/internal/campaign"
-	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/cli/internal/kube"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/process"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunts/kube"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 )

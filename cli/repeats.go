@@ -7,11 +7,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/torture-harness/torture/cli/internal/filecheck"
-	"github.com/torture-harness/torture/internal/real/hunted"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/secret"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/results/filecheck"
+	"github.com/torture-harness/torture/internal/runs/hunted"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/torture-harness/torture/cli/internal/kube/pod"
+	"github.com/torture-harness/torture/internal/hunts/kube/pod"
 )
 
 // warningsOf parses flags for cmd, a command of a, and returns the warnings about them. ok is false if cmd refuses them.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
 )
 
 // newTable returns a writer that aligns the cells between tabs, and writes them to w when it is flushed.

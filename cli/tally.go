@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/run/hunt"
 )
 

@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/filecheck"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
@@ -100,7 +100,7 @@ func TestOneAnswerOfEachWorkload(t *testing.T) {
 	}
 	for _, w := range targets.OfSystem(system.System{}).Workloads {
 		if !covered[w.Name] {
-			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Checker to internal/workload/traits.go", w.Name)
+			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Checker to internal/workloads/workload/traits.go", w.Name)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/runclock"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )

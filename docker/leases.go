@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/overload"
+	"github.com/torture-harness/torture/internal/judge/overload"
 	"github.com/torture-harness/torture/system"
 )
 

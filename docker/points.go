@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/crashpoint"
+	"github.com/torture-harness/torture/internal/data/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 )

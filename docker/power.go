@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )

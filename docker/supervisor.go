@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/diskfault"
-	"github.com/torture-harness/torture/internal/logmark"
+	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/logmark"
 )
 
 // supervisor implements cluster.Supervisor. It decides which family prevails if several could explain an event.

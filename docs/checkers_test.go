@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 func writeCheckers(_ *testing.T, p *page) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 	systems "github.com/torture-harness/torture/systems/all"
 )
 

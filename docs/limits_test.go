@@ -18,16 +18,16 @@ const limits = `
 files
 size of a line, event or JSON document in a history, run or schedule | {histories/store/limits.go RecordDefault bytes} | Refused. '--max-record' raises the limit up to {histories/store/limits.go RecordMax bytes}. 'run.json' may have a quarter of the limit.
 size of the record of a shard | {histories/store/limits.go RecordMax bytes} | 'merge' does not count the shard.
-length of a line in the file of '--known' | {cli/internal/hunts/known.go lineMax bytes} | Refused.
+length of a line in the file of '--known' | {internal/hunts/hunts/known.go lineMax bytes} | Refused.
 compression ratio of a file whose content exceeds {histories/store/limits.go unpackAlways bytes} | {histories/store/limits.go RatioDefault} | Refused. '--max-ratio' raises the limit.
 window size of a zstd file | {histories/store/limits.go zstdWindow bytes} | Refused.
 events in a history | 2³¹ − 1 | Refused.
 size of a client's process number | 64 bits | Refused.
 processes that have a name, or a number below 0 or above 1,999,999,999 | {histories/process.go namesMax} | Refused.
 absolute value of a timestamp | below 2⁶² ns | Refused.
-nesting depth of a value | {internal/jsontext/skip.go DepthMax} | Refused.
+nesting depth of a value | {internal/base/jsontext/skip.go DepthMax} | Refused.
 nesting depth of EDN sets, and of EDN map keys that are not keywords | {histories/edn/collections.go nestMax} | Refused.
-digits of a hexadecimal number in EDN; digits of an exponent | {histories/edn/atom.go hexMax}; {internal/jsontext/number.go exponentMax} | Refused.
+digits of a hexadecimal number in EDN; digits of an exponent | {histories/edn/atom.go hexMax}; {internal/base/jsontext/number.go exponentMax} | Refused.
 flags
 '--nodes', and the number of nodes in a compose file | {histories/store/bounds.go NodesMax} | Refused.
 '--clients' | {histories/store/bounds.go ClientsMax} | Refused.
@@ -56,14 +56,14 @@ total size of the commands and variables of all nodes | {system/compose/copy.go 
 length of the project's name, in bytes | {system/compose/limits.go nameMax} | Refused.
 published ports of a node, besides its main port | {docker/internal/cluster/reach.go publishedMax} | Clients reach the other ports only by a direct route to the node.
 values of a variable in 'x-torture.settings' | {system/compose/settings.go valuesOfSettingMax} | Refused.
-combinations of these values | {internal/real/realsystem/settings.go combinationsMax} | Hunts draw no others.
+combinations of these values | {internal/worlds/realsystem/settings.go combinationsMax} | Hunts draw no others.
 active services | {system/compose/limits.go servicesMax} | Refused.
 containers of jobs and bystanders (services that are not nodes) | {histories/store/bounds.go NodesMax} | Refused.
 ports of a node that clients can use, besides its main port | {system/compose/ports.go portsMax} | The other ports are left out, and a note names them.
 total size of the files that a service mounts | {system/compose/copy.go bytesMax bytes} | Refused.
 number of files that a service mounts | {system/compose/copy.go filesMax} | Refused.
 runs
-length of a line that a client, generator or judge program writes | {internal/real/child/process.go LineMax bytes} | The run fails.
+length of a line that a client, generator or judge program writes | {internal/worlds/child/process.go LineMax bytes} | The run fails.
 time for each response of a generator program, except the first | 10 s | The run fails.
 running time of a judge program, plus 1 ms for each event of the history | 5 min | The run fails.
 running time of an interim check, or a third of the run so far if that is longer | 1 min | The check is cancelled, and the run goes on.
@@ -75,20 +75,20 @@ events that wait for a busy node in the simulator | {sim/service.go inboxMax} | 
 total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
 time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {run/catchup.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {run/catchup.go jobsPatience} times as long.
 the same in the workload 'jobs' | twice '--recovery' plus {run/catchup.go jobsTimeouts} times '--timeout' | The verdict is UNKNOWN.
-size of a node's log, and of the log of its clients | {internal/real/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
+size of a node's log, and of the log of its clients | {internal/worlds/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
 length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
 size of a node's data that is saved with the run | {docker/internal/cluster/native_disk.go diskMax bytes} | The rest of the data is not saved.
-size of a file named in the command of a client, generator or judge | {internal/real/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
+size of a file named in the command of a client, generator or judge | {internal/worlds/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
 total size of the files named in the client's command, with '--client-in' | {docker/internal/cluster/client_files.go clientFilesMax bytes} | Refused.
 unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
-length of a secret that is masked wherever it occurs, in bytes | at least {internal/secret/names.go valueMin} | A shorter one is masked only after its name.
-size of a configuration file in which secrets are found; size of a compose file's secret | {internal/secret/config.go ConfigMax bytes}; {system/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
-compressed size of the Kubernetes Secret of a hunt | {cli/internal/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
-rounds that 'hunt --at' keeps for each workload and result | {cli/internal/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
+length of a secret that is masked wherever it occurs, in bytes | at least {internal/data/secret/names.go valueMin} | A shorter one is masked only after its name.
+size of a configuration file in which secrets are found; size of a compose file's secret | {internal/data/secret/config.go ConfigMax bytes}; {system/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
+compressed size of the Kubernetes Secret of a hunt | {internal/hunts/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
+rounds that 'hunt --at' keeps for each workload and result | {internal/hunts/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
 faults
 delay between a trigger (a new leader or a log line) and its fault | 1 s | No fault is injected for this event.
 time that a schedule waits for a trigger, unless it sets 'within' | 10 s | The fault is injected without the trigger.
-size of an answer to the probe 'replica'; positions in it; bytes of a digest | {internal/replica/parse.go answerMax bytes}; {internal/replica/parse.go statesMax}; {internal/replica/parse.go textMax} | The probe fails.
+size of an answer to the probe 'replica'; positions in it; bytes of a digest | {internal/data/replica/parse.go answerMax bytes}; {internal/data/replica/parse.go statesMax}; {internal/data/replica/parse.go textMax} | The probe fails.
 occurrences of one declared event at one node in a run | {docker/internal/cluster/foreign_events.go eventsMax} | Further ones are not counted.
 output of a command under 'members' or 'admin' | {docker/internal/cluster/command.go outputMax bytes} | The rest of the output is ignored.
 file name patterns with crash points: at one node, and in one directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | Further files share a pattern.
@@ -102,7 +102,7 @@ passes over the history by other searches (the default of '--option budget') | {
 sum of all additions to a counter | 2⁶¹ | The verdict is UNKNOWN.
 results
 anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are counted, and permits and excuses see them.
-size of one value in the facts of an anomaly | {internal/fact/fact.go textMax bytes} | The value is left out.
+size of one value in the facts of an anomaly | {internal/judge/fact/fact.go textMax bytes} | The value is left out.
 events that an explanation lists | {report/story/chronicle.go eventsMax} | Other events are left out.
 events in a history for which explanations use the records of nodes | {report/story/records.go tracedMax} | The explanation lists no events.
 anomalies in a report, and operations in one drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | The others are left out.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // OpsMark is the field that tells a complete file of torture from an incomplete one. Its value is

@@ -2,7 +2,7 @@ package histories
 
 import (
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // The files of Jepsen's tools differ from an Op in two ways:

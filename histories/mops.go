@@ -3,7 +3,7 @@ package histories
 import (
 	"bytes"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // MopKind is the kind of a micro-operation.

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Time is the number of nanoseconds since the run began. It is virtual time in the

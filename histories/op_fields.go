@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // field stores one field of an op in the record. id identifies the field, and raw is its

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // record is a parsed op of a file. Its slices share memory with the line and the parser:

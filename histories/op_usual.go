@@ -1,6 +1,6 @@
 package histories
 
-import "github.com/torture-harness/torture/internal/jsontext"
+import "github.com/torture-harness/torture/internal/base/jsontext"
 
 // This file reads the usual spelling of an op's fields in one pass. It leaves all other text,
 // and every error, to parser.field.

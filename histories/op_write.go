@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // ownFields are the names that additional fields of an op (Op.Ext) cannot have. They are

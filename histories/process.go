@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Process identifies the actor of an op:

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // ReadOptions control how the ops of a file are interpreted.

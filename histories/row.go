@@ -3,7 +3,7 @@ package histories
 import (
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // row is an op that Builder.push adds to the history. The fields f, node and err stand

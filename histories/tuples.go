@@ -2,7 +2,7 @@ package histories
 
 import (
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // tuples detects Jepsen's encoding of independent objects, [k, v], in a file that is read

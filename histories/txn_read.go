@@ -2,7 +2,7 @@ package histories
 
 import (
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // txnParser splits transactions into their micro-operations. It knows only the usual form:

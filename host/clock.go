@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
 // clock is the node's two clocks: a monotonic one, which may drift, and the time of day

@@ -17,7 +17,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/runclock"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/data/corruption"
 )
 
 // A corruption outlasts its cure, which only restarts the node. No system promises to survive the

@@ -8,7 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/data/diskfault"
 )
 
 // diskBrevity is the factor by which faults of disks are shorter than others, so that a short run

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/data/diskfault"
 )
 
 func TestDiskParams(t *testing.T) {

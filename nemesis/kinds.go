@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/faultkind"
-	"github.com/torture-harness/torture/internal/rollout"
+	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/rollout"
 )
 
 // Kind is the name of a kind of fault, as it appears in flags, schedules and histories.

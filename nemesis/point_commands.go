@@ -5,7 +5,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/crashpoint"
+	"github.com/torture-harness/torture/internal/data/crashpoint"
 )
 
 // A node reaches some crash points only during an administrative command. So if a plan has maintenance,

@@ -9,8 +9,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/exposure"
-	"github.com/torture-harness/torture/internal/heal"
+	"github.com/torture-harness/torture/internal/faults/exposure"
+	"github.com/torture-harness/torture/internal/faults/heal"
 )
 
 // retryAfter is the pause before a kind of fault that found no possible victims looks for them again.

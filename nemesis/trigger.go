@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/crashpoint"
+	"github.com/torture-harness/torture/internal/data/crashpoint"
 )
 
 // The values of Trigger.On.

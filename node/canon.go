@@ -3,7 +3,7 @@ package node
 import (
 	"encoding/json"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Canon returns the canonical text of the JSON value raw. Two values are equal exactly if

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Disk gives access to a node's disk in the simulator or container. It shows all writes

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // A textWriter writes the same as encoding/json, or reports that it cannot.

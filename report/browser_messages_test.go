@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/internal/testaid/browser"
-	"github.com/torture-harness/torture/internal/trace"
 )
 
 // replicatedRun has a write that n1 acknowledges at once, and a stale read at n2. Between the two, n1 replicates the write

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/layout"
-	"github.com/torture-harness/torture/internal/verdict"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/runs/verdict"
 )
 
 // sentenceMax is the maximum size of a checker's words in a conclusion, in bytes.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )

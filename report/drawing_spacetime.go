@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/timeline"
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/report/internal/cast"
 )
 

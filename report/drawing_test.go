@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/diskfault"
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report/story"
 )

@@ -8,9 +8,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/real/runlog"
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/base/ansi"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/runlog"
 )
 
 const (

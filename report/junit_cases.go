@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	grounds "github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	grounds "github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // Maximum numbers of anomalies and faults in a story.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // keySize is the largest size of a transaction's key in the explorer, in bytes.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/nodename"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
 const (

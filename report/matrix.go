@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/layout"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/run/compare"
 	"github.com/torture-harness/torture/targets"
 )

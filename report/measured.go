@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -22,8 +22,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/kinds"
-	wording "github.com/torture-harness/torture/internal/plural"
+	wording "github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // Input is a run and its result. Only History and Result are required.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/layout"
-	"github.com/torture-harness/torture/internal/verdict"
+	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/runs/verdict"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/tracker"
+	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/report/story"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
-	"github.com/torture-harness/torture/internal/outage"
+	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/system"
 )
 

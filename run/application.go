@@ -5,8 +5,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/canary"
-	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/workloads/canary"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
 // dependencies returns the nodes of each service behind those that take clients. It returns nil for a

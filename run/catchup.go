@@ -4,8 +4,8 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/jobs"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -7,7 +7,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/data/corruption"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -8,10 +8,10 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/faultkind"
-	"github.com/torture-harness/torture/internal/follow"
-	"github.com/torture-harness/torture/internal/real/sequence"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/faults/follow"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/nemesis"
 )
 

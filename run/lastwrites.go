@@ -5,9 +5,9 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/real/canary"
-	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/workloads/canary"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
 // withLastWrites returns catchUp, followed by the operations of the workload's LastWrites if the nodes are those of a

@@ -3,7 +3,7 @@ package run
 import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/loadend"
+	"github.com/torture-harness/torture/internal/data/loadend"
 )
 
 // A loadSwitch lets the loop end the main phase early. Every main phase stops its clients and cures its faults at its

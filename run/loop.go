@@ -11,9 +11,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/loadend"
-	"github.com/torture-harness/torture/internal/real/canary"
-	"github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/data/loadend"
+	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/workloads/canary"
 )
 
 // Plan is the input of Loop besides the world.

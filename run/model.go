@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/txn"
-	"github.com/torture-harness/torture/internal/registers"
+	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/targets"
 )
 

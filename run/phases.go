@@ -6,8 +6,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/real/canary"
-	"github.com/torture-harness/torture/internal/rounds"
+	"github.com/torture-harness/torture/internal/workloads/canary"
+	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/nemesis"
 )
 

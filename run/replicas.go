@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/data/replica"
 )
 
 // probedReplicas returns the nodes that declare the probe system.Replica.

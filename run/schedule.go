@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/nemesis"
 )
 

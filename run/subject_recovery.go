@@ -5,9 +5,9 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/canary"
-	"github.com/torture-harness/torture/internal/recovery"
-	"github.com/torture-harness/torture/internal/refusal"
+	"github.com/torture-harness/torture/internal/judge/recovery"
+	"github.com/torture-harness/torture/internal/judge/refusal"
+	"github.com/torture-harness/torture/internal/workloads/canary"
 	"github.com/torture-harness/torture/system"
 )
 

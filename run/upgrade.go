@@ -10,9 +10,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/real/upgrade"
-	"github.com/torture-harness/torture/internal/rollout"
+	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/data/upgrade"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )

@@ -8,9 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/real/padding"
-	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/workloads/padding"
+	"github.com/torture-harness/torture/internal/workloads/registers"
 )
 
 // chooseVariants passes the manifest's variants on to the workload. A variant that does not fit the

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/recovery"
-	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/verdict"
+	"github.com/torture-harness/torture/internal/judge/recovery"
+	"github.com/torture-harness/torture/internal/runs/verdict"
+	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 )

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/node"

@@ -3,7 +3,7 @@ package targets
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/real/upgrade"
+	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )

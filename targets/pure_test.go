@@ -41,7 +41,7 @@ func TestNodesArePure(t *testing.T) {
 func TestRecordsArePure(t *testing.T) {
 	short.Skip(t, "a second look for impure code")
 	const module = "github.com/torture-harness/torture/"
-	for _, wrong := range newPurist(t).check(module+"internal/record", []string{module + "internal/jsontext"}, nodeFiles(t, "../internal/record")) {
+	for _, wrong := range newPurist(t).check(module+"internal/data/record", []string{module + "internal/base/jsontext"}, nodeFiles(t, "../internal/data/record")) {
 		t.Error(wrong)
 	}
 }
@@ -69,7 +69,7 @@ var pureImports = strings.Fields(`
 	bytes cmp container/heap container/list encoding encoding/base64 encoding/binary encoding/hex encoding/json
 	errors fmt hash hash/crc32 hash/fnv iter maps math math/bits math/rand/v2 slices sort strconv strings time
 	unicode unicode/utf8
-	github.com/torture-harness/torture/internal/record
+	github.com/torture-harness/torture/internal/data/record
 	github.com/torture-harness/torture/node
 	github.com/torture-harness/torture/targets/group
 	github.com/torture-harness/torture/targets/dependency

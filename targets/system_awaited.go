@@ -7,9 +7,9 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jobs"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/linked"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/base/linked"
+	"github.com/torture-harness/torture/internal/data/jobs"
 )
 
 // awaited is what the final reads should return, and what they have shown so far. Keys and values are canonical JSON.

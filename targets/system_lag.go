@@ -7,9 +7,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/reason"
-	"github.com/torture-harness/torture/internal/rounds"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/workloads/rounds"
 )
 
 // This file has the rules for all workloads that wait for data to arrive after the recovery.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // A logStep is a send, a poll or an abort, of a request or of its result.

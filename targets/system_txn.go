@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/torture-harness/torture/checker/object"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/rounds"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/system"
 )
 

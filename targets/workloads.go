@@ -13,8 +13,8 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/system"
 )
 

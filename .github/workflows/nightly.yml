@@ -159,7 +159,7 @@ jobs:
           - name: platforms
             command: make platforms
           - name: kubernetes
-            command: sudo -E env "PATH=$PATH" TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./cli/internal/kube -v -timeout 100m
+            command: sudo -E env "PATH=$PATH" TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/hunts/kube -v -timeout 100m
     env:
       # Without a mirror, the examples' images are built in containers of Debian's public image.
       TORTURE_DEBIAN_MIRROR: ${{ matrix.name == 'platforms' && vars.DEBIAN_MIRROR || '' }}

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // rowsMin is the number of different answers from which their common length is no coincidence.

@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // DirtyReads returns a checker of the operations write(v), read() → v or [v, …], and

@@ -3,7 +3,7 @@ package classic
 import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // The functions of this file return a Finding if the store has stopped to show writes.

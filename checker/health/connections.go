@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // connections reports how many connections of a foreign system each kind of fault has broken. A kind that

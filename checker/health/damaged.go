@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/faultkind"
+	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 // excusedKind reports whether faults of a kind may have been too few because a damaged node stayed

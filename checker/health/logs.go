@@ -11,10 +11,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/logmark"
+	"github.com/torture-harness/torture/internal/base/ansi"
+	"github.com/torture-harness/torture/internal/data/logmark"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // LogPatterns match log lines that show a defect of a node, such as a panic or a data

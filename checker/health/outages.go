@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/outage"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
 // An outageTally describes the faults of one kind that took a whole service away from an application.

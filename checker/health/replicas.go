@@ -11,11 +11,11 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // ReplicasOptions says which nodes are probed, and how long they may lag.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // gaveUp returns the invocations of the requests that their nodes gave up after a timeout. The checker

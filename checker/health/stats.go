@@ -11,11 +11,11 @@ import (
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/idempotent"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // StatsOptions says how much must have happened in a run for a verdict.

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/faultkind"
-	"github.com/torture-harness/torture/internal/outage"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // tollEvidence is the part of a fault's evidence that only a foreign system has.

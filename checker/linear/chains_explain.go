@@ -3,7 +3,7 @@ package linear
 import (
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // fail records in c.found why the calls are not linearizable: a sentence, and the calls

@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // container describes a queue or stack. Its state is the JSON text of the elements, each

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // contents are the calls on a queue or stack with distinct elements, matched by element.

@@ -11,9 +11,9 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/totals"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // Counter returns the model of a number, initially 0: add(n) and read() → n. It has 64

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // cells describes an object that consists of cells, such as one register, a map of registers, or

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // tally describes an object with a number that calls add to: a counter, or the length of a log.

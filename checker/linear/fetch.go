@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // FetchAndAdd returns the model of a number, initially 0: fetch-and-add(n) → [n, the number

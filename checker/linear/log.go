@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Log returns the model of a log, initially empty: append(v) → [v, offset] and read() → [v,

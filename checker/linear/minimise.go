@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/minimize"
+	"github.com/torture-harness/torture/internal/base/minimize"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/spread"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Mutex returns the model of a lock, initially free: acquire and release. Any process

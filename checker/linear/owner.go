@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // OwnerMutex returns the model of a lock, initially free: acquire and release. Only the

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // PriorityQueue returns the model of a priority queue of whole numbers, initially empty:

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // RegisterOptions adapts the model Register to a history. The zero value is for a

@@ -7,7 +7,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // Stack returns the model of a stack, initially empty: push(v) and pop() → v, or null if

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // grant is the rank of a token, or a term, with the completion that carried it. The zero grant is none.

@@ -13,13 +13,13 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jobs"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/reason"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 type jobsOptions struct {

@@ -13,12 +13,12 @@ import (
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/reason"
-	"github.com/torture-harness/torture/internal/refusal"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/judge/refusal"
 )
 
 // Watch returns a checker of the changes of registers, one for each key. Its operations are

@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/checker/internal/graph"
 	"github.com/torture-harness/torture/checker/internal/polygraph"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // analysis explains a refutation by its cases. Each case assumes the order of two writes, and ends

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // checkListTxn checks the micro-operations of one transaction on a list against each other.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // source is a reason for an order, in the sequence in which they are applied.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // judgeSpread reports a store that has stopped to commit or to replicate, or whose final reads lack data.

@@ -7,7 +7,7 @@ package txn
 
 import (
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // Declarations returns the declarations of this package's checkers.

@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/terminal"
-	"github.com/torture-harness/torture/internal/proc"
+	"github.com/torture-harness/torture/internal/base/proc"
 )
 
 // Exit codes of a process that does not reach the end of its work.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/layout"
+	"github.com/torture-harness/torture/internal/base/layout"
 )
 
 // usualColumns is the width of a terminal that does not report one.

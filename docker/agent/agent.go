@@ -18,7 +18,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/trialnode"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/host"
-	"github.com/torture-harness/torture/internal/resources"
+	"github.com/torture-harness/torture/internal/base/resources"
 )
 
 // Main runs the agent. It reads requests from in and writes responses to out, until in or

@@ -2,7 +2,7 @@
 
 package agent
 
-import "github.com/torture-harness/torture/internal/runclock"
+import "github.com/torture-harness/torture/internal/data/runclock"
 
 // monotonic returns the time of the kernel's monotonic clock in ns. All containers of a
 // machine share this clock, so agents can measure one-way delays.

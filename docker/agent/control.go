@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/vdso"
-	"github.com/torture-harness/torture/internal/diskfault"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
 // serveControl performs the control.Request in text, and returns its control.Response as text.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/proc"
+	"github.com/torture-harness/torture/internal/base/proc"
 )
 
 // A hostBuilder runs the tools of this machine, with their configuration and caches.

@@ -18,7 +18,7 @@ import (
 	buildapi "github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/client"
 
-	"github.com/torture-harness/torture/internal/proc"
+	"github.com/torture-harness/torture/internal/base/proc"
 	"github.com/torture-harness/torture/system"
 )
 

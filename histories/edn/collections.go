@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // seq appends the vector or list at the current position, which ends with closing.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // keyword returns the name of the keyword at the current position, without its colon.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories/internal/scan"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // This file converts EDN (github.com/edn-format/edn) to JSON, one form at a time. It builds

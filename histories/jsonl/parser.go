@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // parser is the scan.Parser for JSON.

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Opened is a run that was read from its directory.

@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"github.com/torture-harness/torture/internal/runfile"
+	"github.com/torture-harness/torture/internal/base/runfile"
 )
 
 // modeOf returns the permissions of a new file of a run's directory. The declaration of a system, its files, its

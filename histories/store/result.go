@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // ResultVersion is the version of result.json that this package writes. It also reads older

@@ -16,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories/edn"
 	"github.com/torture-harness/torture/histories/internal/scan"
 	"github.com/torture-harness/torture/histories/jsonl"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Schedule lists the faults of a run with their times. A schedule that replays a whole

@@ -12,7 +12,7 @@ import (
 )
 
 // judges are the packages that judge, claim or explain something about a finished history.
-const judges selector = "checker report targets internal/workload internal/replica internal/recovery internal/refusal internal/verdict internal/overload run/compare run/conduct run/hunt"
+const judges selector = "checker report targets internal/workloads/workload internal/data/replica internal/judge/recovery internal/judge/refusal internal/runs/verdict internal/judge/overload run/compare run/conduct run/hunt"
 
 // timelineSources are the names by which code could work out the periods of faults and crashes on its own.
 // The packages and files in except may use them.
@@ -23,12 +23,12 @@ var timelineSources = []struct {
 	{
 		// These follow a run that is still going on.
 		[]string{"Intervals", "NemesisCalls", "histories.Inject", "histories.Cure", "histories.HealRecord", "histories.LoadRecord", "histories.StallRecord"},
-		"internal/recovery/account.go run/conduct/conduct.go",
+		"internal/judge/recovery/account.go run/conduct/conduct.go",
 	},
 	{
 		// These replay or draw the records of nodes in order. A crash or a restart is one such record.
 		[]string{"histories.CrashRecord", "histories.RestartRecord"},
-		"checker/pattern checker/internal/replies checker/lock/election.go internal/workload/evidence.go " +
+		"checker/pattern checker/internal/replies checker/lock/election.go internal/workloads/workload/evidence.go " +
 			"report/lanes.go report/drawing_selection.go report/drawing_spacetime.go " +
 			"run/conduct/loadend.go", // a record only tells it when to ask the checker panics
 	},
@@ -58,7 +58,7 @@ func TestJudgesAskTheTimeline(t *testing.T) {
 			}
 			for _, source := range timelineSources {
 				if slices.Contains(source.names, name) && !source.except.has(path) {
-					t.Errorf("%s: uses %s: ask internal/timeline when a fault, a crash or an overload was in force", files.Position(s.Pos()), name)
+					t.Errorf("%s: uses %s: ask internal/data/timeline when a fault, a crash or an overload was in force", files.Position(s.Pos()), name)
 				}
 			}
 		}

@@ -3,7 +3,7 @@ package nodetest
 import (
 	"crypto/sha256"
 
-	"github.com/torture-harness/torture/internal/fingerprint"
+	"github.com/torture-harness/torture/internal/base/fingerprint"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 const transfersMax = 6 // transfers that are listed below a wrong sum

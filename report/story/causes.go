@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // cause returns a remark on what follows from the steps for the anomaly's kind, or "".

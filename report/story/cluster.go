@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/nodename"
-	"github.com/torture-harness/torture/internal/rollout"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
 // cluster is what one pass over a history tells about its nodes.

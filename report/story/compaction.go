@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // compaction returns a sentence about a client's compaction at the revision of a skipped change, or "".

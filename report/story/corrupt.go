@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
 // damagesMax is the number of corruptions that an explanation describes.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/diskfault"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 

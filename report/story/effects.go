@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/extent"
-	"github.com/torture-harness/torture/internal/jobs"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/extent"
 )
 
 // crashNear is the time within which a stretch of missing writes ends "just before" a crash.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/diskfault"
-	"github.com/torture-harness/torture/internal/faultkind"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/extent"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/extent"
 )
 
 // A choice has the disturbances that an explanation tells.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/extent"
+	"github.com/torture-harness/torture/internal/judge/extent"
 	"github.com/torture-harness/torture/report/internal/cast"
 )
 

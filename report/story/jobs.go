@@ -3,7 +3,7 @@ package story
 import (
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // stalledWorker tells since when no job has finished, and for how long a new one has waited.

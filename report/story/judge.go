@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // byJudge reports whether a user's judge program has found a.

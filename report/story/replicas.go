@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // replicasDiffer tells what two nodes answered to the probe for their position and digest.

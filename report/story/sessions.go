@@ -5,7 +5,7 @@ import (
 	"path"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // bySessions reports whether the anomaly breaks a model of the checker key-value. Such an anomaly

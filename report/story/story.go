@@ -17,9 +17,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/extent"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/judge/extent"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 const (

@@ -21,8 +21,8 @@ import (
 	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/recovery"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/recovery"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
 	"github.com/torture-harness/torture/nemesis"
 	systems "github.com/torture-harness/torture/systems/all"
@@ -37,7 +37,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 	var reporting []string
 	for _, d := range shipped.Checkers() {
 		if !slices.Equal(d.Kinds, kinds.Names(d.Name)) {
-			t.Errorf("checker %s: declare its kinds in internal/kinds, and set Kinds to kinds.Names(%[1]q)", d.Name)
+			t.Errorf("checker %s: declare its kinds in internal/judge/kinds, and set Kinds to kinds.Names(%[1]q)", d.Name)
 		}
 		for _, k := range kinds.Of(d.Name) {
 			reporting = append(reporting, d.Name)
@@ -50,7 +50,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 		}
 	}
 	if reporting = slices.Compact(slices.Sorted(slices.Values(reporting))); !slices.Equal(reporting, kinds.Checkers()) {
-		t.Errorf("internal/kinds has checkers that do not exist: %q", kinds.Checkers())
+		t.Errorf("internal/judge/kinds has checkers that do not exist: %q", kinds.Checkers())
 	}
 	provoked := slices.AppendSeq(slices.Clone(sideKinds), maps.Keys(templates))
 	for _, target := range shipped {
@@ -63,7 +63,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 	}
 	for _, kind := range provoked {
 		if !slices.ContainsFunc(reporting, func(name string) bool { return slices.Contains(kinds.Names(name), kind) }) {
-			t.Errorf("templates.go, a planted bug or a finding names the kind %s, which internal/kinds lacks", kind)
+			t.Errorf("templates.go, a planted bug or a finding names the kind %s, which internal/judge/kinds lacks", kind)
 		}
 	}
 }

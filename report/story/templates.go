@@ -5,7 +5,7 @@ import (
 	"path"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // A template returns one or two sentences about what happened in an anomaly. If it returns nil, the

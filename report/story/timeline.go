@@ -7,10 +7,10 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/idempotent"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // A trace is the timeline of an anomaly's subject: a transaction, message, call, log entry, key or shard.

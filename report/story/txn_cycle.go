@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // cycleMax is the number of transactions in the longest cycle that is told step by step.

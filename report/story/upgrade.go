@@ -3,7 +3,7 @@ package story
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/rollout"
+	"github.com/torture-harness/torture/internal/data/rollout"
 )
 
 // versionsMax is the greatest length of the list of versions.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/idempotent"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // violation returns a sentence about an anomaly of a protocol from the checker's facts and the records.

@@ -46,7 +46,7 @@ func TestOnlyTheRetellingReadsSentences(t *testing.T) {
 				}
 				used[selector.Sel.Name] = true
 				if !slices.Contains(allowed[selector.Sel.Name], function) {
-					t.Errorf("%s: %s reads a checker's sentence: let the checker state a fact (internal/fact), and read that",
+					t.Errorf("%s: %s reads a checker's sentence: let the checker state a fact (internal/judge/fact), and read that",
 						positions.Position(selector.Pos()), function)
 				}
 			}
@@ -145,7 +145,7 @@ func TestTranscriptsCoverEveryFact(t *testing.T) {
 			return told
 		})
 	})
-	source, err := os.ReadFile("../../internal/fact/names.go")
+	source, err := os.ReadFile("../../internal/judge/fact/names.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	regs "github.com/torture-harness/torture/internal/registers"
+	regs "github.com/torture-harness/torture/internal/workloads/registers"
 )
 
 // causal answers whether the registers of h are causally consistent, with convergence. Each

@@ -16,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/data/catchup"
 )
 
 // The objects whose linearizability can be judged.

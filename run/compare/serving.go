@@ -8,8 +8,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/outage"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/targets"
 )
 

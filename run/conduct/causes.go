@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/rollout"
+	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/run"
 )
 

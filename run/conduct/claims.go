@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/internal/workloads/workload"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )

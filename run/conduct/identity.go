@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // Identity compares the history of a repeated run with the original, op by op.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/corruption"
-	"github.com/torture-harness/torture/internal/loadend"
+	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/data/loadend"
 )
 
 func TestOnlyANewCrashEndsTheLoad(t *testing.T) {

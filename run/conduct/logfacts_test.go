@@ -14,9 +14,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/secret"
-	"github.com/torture-harness/torture/internal/symptom"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/symptom"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/real/crashlog"
-	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/base/ansi"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/results/crashlog"
+	"github.com/torture-harness/torture/internal/worlds/runlog"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/reach"
+	"github.com/torture-harness/torture/internal/data/reach"
 	"github.com/torture-harness/torture/run"
 )
 

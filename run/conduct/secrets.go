@@ -11,9 +11,9 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	reasons "github.com/torture-harness/torture/internal/reason"
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
+	reasons "github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
 )
 

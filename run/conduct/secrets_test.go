@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets/all"
 )

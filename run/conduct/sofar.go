@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/adapter/interim"
+	"github.com/torture-harness/torture/internal/runs/interim"
 	"github.com/torture-harness/torture/run"
 )
 

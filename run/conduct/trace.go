@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/run"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/targets/all"
 )
 

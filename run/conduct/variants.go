@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/run"
 )
 

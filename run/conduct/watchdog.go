@@ -13,8 +13,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runfile"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/base/runfile"
+	"github.com/torture-harness/torture/internal/base/shell"
 )
 
 // hangLimit returns how long a run may record nothing before it counts as hung: two

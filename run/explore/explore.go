@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/kinds"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )

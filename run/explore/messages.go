@@ -3,7 +3,7 @@ package explore
 import (
 	"slices"
 
-	traced "github.com/torture-harness/torture/internal/trace"
+	traced "github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/run"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/fingerprint"
+	"github.com/torture-harness/torture/internal/base/fingerprint"
 	"github.com/torture-harness/torture/nemesis"
 )
 

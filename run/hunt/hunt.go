@@ -14,7 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/steer"
+	"github.com/torture-harness/torture/internal/hunts/steer"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // outages are the kinds of anomalies by which nodes stop serving.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 const aTool = "a tool"

@@ -3,7 +3,7 @@ package compose
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 // isApplication reports whether the services are an application: code of its own with an entry for clients,

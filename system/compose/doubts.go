@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 // doubts returns a line for each sign that a guess may be wrong, with the flag that corrects it.

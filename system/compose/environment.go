@@ -18,7 +18,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
 
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
 )
 
 const projectName = "COMPOSE_PROJECT_NAME"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/logevent"
+	"github.com/torture-harness/torture/internal/data/logevent"
 )
 
 // events returns the expressions of x-torture.events by name.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 const balancer = "a balancer"

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/torture-harness/torture/internal/real/treat"
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 )
 

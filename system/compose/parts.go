@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 // A part is the purpose that a service would have in an application.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 // correctPorts revises the results of choosePorts, which assumes that the services of one image are

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/system"
 )
 

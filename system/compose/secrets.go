@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
 )
 
 // secretMax is the size of the largest secret of a compose file whose text reports mask.

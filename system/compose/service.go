@@ -10,7 +10,7 @@ import (
 	"github.com/mattn/go-shellwords"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
 // keys lists the supported keys of each mapping, by its path. * stands for a name that the

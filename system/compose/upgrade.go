@@ -3,7 +3,7 @@ package compose
 import (
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
 )
 
 func TestSupportedVariants(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/extent"
-	"github.com/torture-harness/torture/internal/jobs"
-	"github.com/torture-harness/torture/internal/symptom"
+	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/judge/extent"
+	"github.com/torture-harness/torture/internal/judge/symptom"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/adapter/interim"
+	"github.com/torture-harness/torture/internal/runs/interim"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/reason"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -9,9 +9,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/idempotent"
+	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/variant"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/corruption"
-	probe "github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/data/corruption"
+	probe "github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )

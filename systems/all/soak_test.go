@@ -8,8 +8,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/stall"
-	"github.com/torture-harness/torture/internal/recovery"
+	"github.com/torture-harness/torture/internal/hunts/stall"
+	"github.com/torture-harness/torture/internal/judge/recovery"
 )
 
 // afterValidRound returns the baseline of a soak whose first round has met a correct store.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/padding"
+	"github.com/torture-harness/torture/internal/workloads/padding"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/logevent"
+	"github.com/torture-harness/torture/internal/data/logevent"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -8,9 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/reason"
-	"github.com/torture-harness/torture/internal/refusal"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/judge/refusal"
 )
 
 func declareHolders() checker.Declaration {

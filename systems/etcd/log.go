@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc/grpclog"
 
-	"github.com/torture-harness/torture/internal/secret"
+	"github.com/torture-harness/torture/internal/data/secret"
 )
 
 // init gives gRPC a logger that masks secrets. It obeys the variables by which gRPC's own logger selects its entries.

@@ -10,7 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/data/replica"
 )
 
 // describeReplica is the operation of the probe system.Replica.

@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

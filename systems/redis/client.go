@@ -11,7 +11,7 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/variant"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/system"
 )
 

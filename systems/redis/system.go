@@ -3,7 +3,7 @@ package redis
 import (
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/logevent"
+	"github.com/torture-harness/torture/internal/data/logevent"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

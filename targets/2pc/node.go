@@ -65,7 +65,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 	"github.com/torture-harness/torture/targets/shard"

@@ -19,7 +19,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/dependency"
 	"github.com/torture-harness/torture/targets/kit"

@@ -3,7 +3,7 @@ package fifo
 import (
 	"time"
 
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/group"
 	"github.com/torture-harness/torture/targets/kit"

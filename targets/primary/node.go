@@ -39,7 +39,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/internal/inplace"
 	"github.com/torture-harness/torture/targets/kit"

@@ -1,6 +1,6 @@
 package resilience
 
-import "github.com/torture-harness/torture/internal/record"
+import "github.com/torture-harness/torture/internal/data/record"
 
 // These types are the values of the records by which callers report what they do. The packages
 // retry and breaker in checker/pattern read them, and docs/reference/generated/records.md describes their fields.

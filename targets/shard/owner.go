@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/torture-harness/torture/internal/record"
+	"github.com/torture-harness/torture/internal/data/record"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/kit"
 )

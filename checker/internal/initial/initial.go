@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Op stands in the place of the op that wrote an initial value. It precedes all ops.

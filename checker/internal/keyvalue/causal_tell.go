@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // tellCausalCycle explains a chain from a read to its own source.

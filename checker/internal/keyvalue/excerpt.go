@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // selection collects the operations of an excerpt. Beside those of the proof, it takes those

@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/checker/internal/graph"
 	"github.com/torture-harness/torture/checker/internal/polygraph"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // polygraph returns sequential consistency as the serializability of transactions with one call

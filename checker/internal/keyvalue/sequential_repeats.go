@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/polygraph"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/reason"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // judgeInterleavings decides a history in which values repeat. It returns the method, or "" if

@@ -2,7 +2,7 @@ package keyvalue
 
 import (
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // none stands for a missing operation.

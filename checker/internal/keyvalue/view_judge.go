@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // visitsPerStep is the number of nodes that views may visit for one step of the budget. The default

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 )
 
 // viewTeller writes the explanation of a violation.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/catchup"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/catchup"
 )
 
 // A loss counts the acknowledged writes that the final reads of one node lack.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Shape says how the calls of a workload write and read values. It is for checkers that do not

@@ -8,7 +8,7 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // Stalled returns a Finding if the store of h refuses all writes, invents values, or has stopped to commit

@@ -15,8 +15,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // Findings is checker.Findings for anomalies with a Detail.

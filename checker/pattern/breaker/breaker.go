@@ -12,9 +12,9 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/replies"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/kinds"
-	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/recordreader"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/data/recordreader"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // Declarations returns the description of the checker breaker: its name, options and kinds

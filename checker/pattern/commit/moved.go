@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/recordreader"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/data/recordreader"
+	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
 // A placement is a map that assigns ranges of keys to participants.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/internal/fact"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // A pair is two elements that a read returned one directly after the other.

@@ -9,10 +9,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/recordreader"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/data/recordreader"
+	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
 // history has what clients and nodes told, sorted by key.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/timeline"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 const (

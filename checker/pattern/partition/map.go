@@ -14,10 +14,10 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/record"
-	"github.com/torture-harness/torture/internal/recordreader"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/data/recordreader"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // extent is the set of positions that belong to a shard. The position of a key is its

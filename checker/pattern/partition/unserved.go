@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/fact"
-	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // splitBrain reports a write that a primary acknowledged, although a primary of a later

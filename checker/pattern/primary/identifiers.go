@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"github.com/torture-harness/torture/checker/internal/number"
-	"github.com/torture-harness/torture/internal/jsontext"
-	"github.com/torture-harness/torture/internal/recordreader"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/recordreader"
 )
 
 // identifiers has the first use of each identifier, to find those that stand for two

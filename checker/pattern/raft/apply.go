@@ -2,7 +2,7 @@ package raft
 
 import (
 	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // execution is the first execution of a log entry by a state machine.

@@ -2,7 +2,7 @@ package raft
 
 import (
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // requested reports effects that clients requested less often than they occurred. Either a

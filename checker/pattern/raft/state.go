@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // replayed is the state after each entry of the applied log, as far as records list the

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/steer"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunts/steer"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/cli/internal/reduce"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunts/reduce"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
 )

@@ -12,12 +12,12 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/torture-harness/torture/cli/internal/kube"
-	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/real/upgrade"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/upgrade"
+	"github.com/torture-harness/torture/internal/hunts/kube"
+	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/cli/internal/kube/pod"
-	"github.com/torture-harness/torture/internal/real/realsystem"
+	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 )

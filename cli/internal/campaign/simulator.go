@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/resources"
+	"github.com/torture-harness/torture/internal/base/resources"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"

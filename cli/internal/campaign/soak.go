@@ -3,10 +3,10 @@ package campaign
 import (
 	"math"
 
-	"github.com/torture-harness/torture/cli/internal/clusters"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/adapter/external"
+	"github.com/torture-harness/torture/internal/hunts/clusters"
+	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/resources"
+	"github.com/torture-harness/torture/internal/base/resources"
 	"github.com/torture-harness/torture/run"
 )
 

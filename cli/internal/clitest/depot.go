@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/base/shell"
 )
 
 // A Depot is a process of internal/testaid/stranger/depot on loopback.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/symptom"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/judge/symptom"
 	"github.com/torture-harness/torture/run/conduct"
 )
 

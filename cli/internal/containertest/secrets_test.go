@@ -17,8 +17,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/kube/pod"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/hunts/kube/pod"
 	"github.com/torture-harness/torture/internal/testaid/registrytest"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/run/conduct"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/torture-harness/torture/cli/internal/classify"
+	"github.com/torture-harness/torture/internal/results/classify"
 	"github.com/torture-harness/torture/report"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )

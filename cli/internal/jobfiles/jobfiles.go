@@ -12,7 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/tracker"
+	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/report"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/nodename"
+	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/explore"
 	"github.com/torture-harness/torture/run/hunt"

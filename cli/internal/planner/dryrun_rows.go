@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
 )

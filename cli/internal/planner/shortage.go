@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/capacity"
 	"github.com/torture-harness/torture/cli/internal/help"
-	"github.com/torture-harness/torture/internal/plural"
+	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/run"
 )
 

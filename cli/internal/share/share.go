@@ -17,12 +17,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runfile"
-	"github.com/torture-harness/torture/internal/secret"
-	"github.com/torture-harness/torture/internal/trace"
+	"github.com/torture-harness/torture/internal/base/runfile"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 )

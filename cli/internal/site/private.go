@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/real/runlog"
-	"github.com/torture-harness/torture/internal/runfile"
+	"github.com/torture-harness/torture/internal/base/runfile"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/worlds/runlog"
 )
 
 // Any user of the machine can reach the server. So it does not pass on the secrets of a real system's run.

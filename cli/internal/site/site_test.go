@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/cli/internal/hunts"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/testaid/browser"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
 )
 
 // WorkersMax is the largest value of --workers.

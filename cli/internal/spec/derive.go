@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/adapter/containers"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/secret"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
 // Args returns the command line of s, without the program. Parsing it gives the same settings, and equal

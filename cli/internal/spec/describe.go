@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/txn"
-	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"

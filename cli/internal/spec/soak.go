@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/torture-harness/torture/internal/adapter/external"
-	"github.com/torture-harness/torture/internal/registers"
-	"github.com/torture-harness/torture/internal/workload"
+	"github.com/torture-harness/torture/internal/runs/external"
+	"github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 )
 
 // This file has the settings for a system that already runs. A hunt there is a soak, and its runs are rounds.

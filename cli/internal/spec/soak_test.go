@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/adapter/containers"
+	"github.com/torture-harness/torture/internal/runs/containers"
 )
 
 func TestCommandsOfASoak(t *testing.T) {

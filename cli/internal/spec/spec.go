@@ -11,13 +11,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/cli/internal/hunts"
-	"github.com/torture-harness/torture/cli/internal/kube/registry"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/adapter/containers"
-	"github.com/torture-harness/torture/internal/plural"
-	"github.com/torture-harness/torture/internal/real/realsystem"
-	"github.com/torture-harness/torture/internal/real/treat"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunts/kube/registry"
+	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/run"
 )
 

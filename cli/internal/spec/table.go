@@ -7,7 +7,7 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/real/sequence"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )

@@ -11,7 +11,7 @@ import (
 	cerrdefs "github.com/containerd/errdefs"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/internal/shell"
+	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/system"
 )
 

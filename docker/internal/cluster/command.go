@@ -19,7 +19,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/ansi"
+	"github.com/torture-harness/torture/internal/base/ansi"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/diskfault"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
 // jumpMin is the smallest jump of the engine's time of day that torture reports.

@@ -16,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
 // The run's loop passes on an operation without the timestamp that it has recorded.

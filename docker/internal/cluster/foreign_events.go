@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/logevent"
+	"github.com/torture-harness/torture/internal/base/ansi"
+	"github.com/torture-harness/torture/internal/data/logevent"
 )
 
 // eventsMax limits the records of one event at one node.

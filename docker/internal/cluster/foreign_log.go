@@ -10,9 +10,9 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/ansi"
-	"github.com/torture-harness/torture/internal/logmark"
-	"github.com/torture-harness/torture/internal/real/runlog"
+	"github.com/torture-harness/torture/internal/base/ansi"
+	"github.com/torture-harness/torture/internal/data/logmark"
+	"github.com/torture-harness/torture/internal/worlds/runlog"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/replica"
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
-	"github.com/torture-harness/torture/internal/diskfault"
+	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/system"
 )
 

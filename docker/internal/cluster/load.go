@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/overload"
+	"github.com/torture-harness/torture/internal/judge/overload"
 )
 
 // loadEvery is the interval between two records of the machine's load. Each record covers

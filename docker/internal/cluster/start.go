@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/internal/resources"
+	"github.com/torture-harness/torture/internal/base/resources"
 )
 
 // Start creates the containers. When all nodes answer, it calls whenUp, which shares the time limit of

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/ansi"
+	"github.com/torture-harness/torture/internal/base/ansi"
 	"github.com/torture-harness/torture/nemesis"
 )
 

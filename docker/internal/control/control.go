@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/docker/internal/volatile"
-	"github.com/torture-harness/torture/internal/runclock"
+	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
 // AbleTap is the key of agent.Response.Able for the ability to break single connections.

@@ -2,7 +2,7 @@
 // the node's data directories, and follows no symbolic link.
 package damage
 
-import "github.com/torture-harness/torture/internal/corruption"
+import "github.com/torture-harness/torture/internal/data/corruption"
 
 // A Dir is a data directory.
 type Dir struct {

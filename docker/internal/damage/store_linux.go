@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/filename"
-	"github.com/torture-harness/torture/internal/corruption"
+	"github.com/torture-harness/torture/internal/data/corruption"
 )
 
 // sampleSize is the number of bytes that the evidence quotes.

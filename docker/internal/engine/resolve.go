@@ -18,7 +18,7 @@ import (
 	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/docker/internal/debian"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/real/pinned"
+	"github.com/torture-harness/torture/internal/worlds/pinned"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/real/upgrade"
+	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/system"
 )
 

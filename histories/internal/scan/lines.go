@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // EachLine calls the function each for every line of r that is not blank, with the number

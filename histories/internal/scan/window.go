@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/torture-harness/torture/internal/jsontext"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
 // A Window is the part of a text that is in memory. It begins at the current record, and

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/proc"
+	"github.com/torture-harness/torture/internal/base/proc"
 )
 
 // A benchmark measures one executable of torture.

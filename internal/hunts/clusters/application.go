@@ -1,0 +1,124 @@
+package clusters
+
+import (
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/workloads/workload"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/targets"
+)
+
+// This file has the leads for applications, whose defects lie between their services.
+
+const idempotency = "idempotency"
+
+// applicationLeads has the leads that reveal most first. Broken connections on all links interrupt
+// requests at every step. The leads with outages spare the entry, so that its answers show how it copes.
+// Kills wait for a send, since the window of a dual write is short.
+var applicationLeads = []lead{
+	{defect: workload.BlindRedelivery, needs: nemesis.ReplyLoss, helps: nemesis.Reset, aim: atAll, brief: true, weight: 3},
+	{needs: nemesis.Partition, helps: nemesis.Pause, behind: true, outage: true, weight: 3},
+	{defect: workload.KeyApart, needs: nemesis.Reset, behind: true, brief: true, weight: 2},
+	{defect: workload.DualWrite, needs: nemesis.Kill, sends: true, brief: true, weight: 3},
+	{needs: nemesis.Delay, aim: atOne, brief: true, weight: 3},
+	{needs: nemesis.Blackhole, helps: nemesis.ReplyLoss, behind: true, outage: true, weight: 2},
+	{needs: nemesis.Kill, helps: nemesis.Stop, behind: true, outage: true, weight: 2},
+}
+
+// rolesBehind returns the roles behind the entry of a user's system, or nil if it is no application.
+func rolesBehind(t targets.Target, given store.Manifest) (roles []string) {
+	if given.Services == nil {
+		return nil
+	}
+	s := t.System(targets.Params{})
+	internal := slices.Concat(slices.Collect(maps.Values(realsystem.Dependencies(s)))...)
+	for _, n := range s.Nodes {
+		if slices.Contains(internal, n.Name) {
+			roles = append(roles, n.Role)
+		}
+	}
+	return slices.Compact(roles)
+}
+
+// BreaksConnections reports whether a hunt of t draws faults of connections unasked. It does for an
+// application, and for the workloads idempotency and jobs. given has the services and the workloads of the hunt.
+func BreaksConnections(t targets.Target, given store.Manifest) bool {
+	return rolesBehind(t, given) != nil || hasWorkload(given, idempotency) || hasJobs(t, given)
+}
+
+// isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
+// A system may be a cluster if it has a leader, or a service with three nodes.
+func isPlainApplication(t targets.Target, given store.Manifest) bool {
+	return given.Services != nil && t.Primary == "" && realsystem.IsPlainApplication(t.System(targets.Params{}))
+}
+
+// candidateLeads returns the leads that suit the system, in the order of their first seeds. A cluster that
+// merely relies on another service keeps its own leads first. A plain application has no use for the leads
+// about leaders and laggards.
+// With the workloads idempotency and jobs, the leads for applications always come first.
+func (p *Plan) candidateLeads() []lead {
+	if !BreaksConnections(p.target, p.given) {
+		return allLeads
+	}
+	behind := rolesBehind(p.target, p.given)
+	own := slices.Clone(applicationLeads)
+	general := slices.DeleteFunc(slices.Clone(allLeads), func(l lead) bool { return l.needs == nemesis.Delay }) // own has that lead too
+	for i, l := range own {
+		if l.behind {
+			own[i].aim = strings.Join(behind, ",")
+		}
+		if !hasWorkload(p.given, idempotency) {
+			own[i].defect = ""
+		}
+	}
+	own = append(p.jobLeads(), own...)
+	switch {
+	case p.application:
+		needsReplicas := func(l lead) bool { return l.nodes >= replicated || l.aim == atLeader }
+		return append(own, slices.DeleteFunc(general, needsReplicas)...)
+	case hasWorkload(p.given, idempotency), hasJobs(p.target, p.given):
+		return append(own, general...)
+	}
+	return slices.Concat(general, own)
+}
+
+func hasWorkload(m store.Manifest, name string) bool {
+	return slices.Contains(strings.Split(strings.ReplaceAll(m.Workload, " ", ""), ","), name)
+}
+
+// outageInterval makes faults last up to 8 s, which outlasts the timeouts and the retries of most services.
+const outageInterval = 2 * time.Second
+
+// openLoopClients is the largest number of clients in a run with outages.
+const openLoopClients = 64
+
+// withOpenLoop returns m with enough clients to keep up its rate while each request takes a second. Real
+// users do not wait for each other, and a storm of retries feeds on their load.
+func (p *Plan) withOpenLoop(m store.Manifest) store.Manifest {
+	if p.given.Clients == 0 && bearsManyClients(m) {
+		m.Clients = max(m.Clients, min(int(m.Rate), openLoopClients))
+	}
+	return m
+}
+
+// drawRate draws the operations per second for a real system. A request to an application passes through several
+// services, and so takes more processor time than one to a store. Its defects need no high load.
+// So a plain application gets 40 to 100.
+func (p *Plan) drawRate(r *rand.Rand, busy bool) float64 {
+	if p.application {
+		return math.Round(magnitude(r, 40, 100))
+	}
+	return realRate(r, busy)
+}
+
+// mayAwaitSends reports whether crashes may wait for a message. That needs the same privileges as a reset.
+func (p *Plan) mayAwaitSends() bool {
+	return p.given.Triggers == nil && slices.Contains(p.given.Nemesis, string(nemesis.Reset))
+}

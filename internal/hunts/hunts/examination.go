@@ -1,0 +1,136 @@
+package hunts
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/internal/base/plural"
+)
+
+// Frequency counts the replays of one schedule.
+type Frequency struct {
+	Failed  int `json:"failed"`
+	Replays int `json:"replays"`
+}
+
+// String returns a phrase such as "3 of 5 replays".
+func (f Frequency) String() string {
+	return fmt.Sprintf("%d of %s", f.Failed, plural.Count(f.Replays, "replay"))
+}
+
+// An Examination has the results of the replays of a failed run in containers. Most of its fields describe the smallest
+// schedule that has failed.
+type Examination struct {
+	// Run is the directory of a failed replay of that schedule. It is "" if no replay has failed.
+	Run      string        `json:"run,omitempty"`
+	Faults   []string      `json:"faults,omitempty"`   // of that schedule, such as "kill of n2 (broker)"
+	Removed  int           `json:"removed"`            // number of the run's other faults
+	Minimal  bool          `json:"minimal"`            // the replays without any one of Faults have passed often enough
+	Duration time.Duration `json:"duration,omitempty"` // of a whole replay, with the start of the cluster; 0: unknown
+
+	// The frequencies leave out the replays that a smaller failure has cancelled. Failing replays may last longer, and
+	// are then cancelled more often. So Before may be too low.
+	Before  Frequency `json:"before"`  // of the schedule with all faults up to the end of the damage
+	After   Frequency `json:"after"`   // of the smallest one, without the replay that accepted it
+	Control Frequency `json:"control"` // of a load without faults that lasts at least as long
+	Replays int       `json:"replays"` // in all
+	// OldAlone and NewAlone count the replays of a run with an upgrade in which all nodes had one version throughout.
+	// Replays leaves them out.
+	OldAlone Frequency `json:"old-alone,omitzero"`
+	NewAlone Frequency `json:"new-alone,omitzero"`
+	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
+	SecondTries int `json:"second-tries,omitempty"`
+}
+
+// faultsNamed is the number of faults that String lists.
+const faultsNamed = 5
+
+// String returns sentences that say which faults the failure needs, how often it repeats, and whether it shows without faults.
+func (e Examination) String() string {
+	var told []string
+	switch {
+	case e.Run != "":
+		told = []string{e.needs(), e.rate()}
+	case e.Before.Replays > 0:
+		told = []string{fmt.Sprintf("It did not repeat in %s of its faults, but the original run proves it", plural.Count(e.Before.Replays, "replay"))}
+	default:
+		told = []string{"No replay of its faults had a clear result"}
+	}
+	if e.Control.Replays > 0 && e.Control.Failed == 0 {
+		told = append(told, "The same load without faults did not show it in "+plural.Count(e.Control.Replays, "run"))
+	}
+	told = append(told, e.versions()...)
+	if e.SecondTries > 0 {
+		told = append(told, "A second try followed "+plural.Count(e.SecondTries, "failed start"))
+	}
+	return strings.Join(told, ". ") + "."
+}
+
+func (e Examination) needs() string {
+	n := len(e.Faults)
+	names := strings.Join(e.Faults[:min(n, faultsNamed)], ", ")
+	if n > faultsNamed {
+		names += fmt.Sprintf(", and %d more", n-faultsNamed)
+	}
+	switch some := fmt.Sprintf("%d of its %s: %s", n, plural.Count(n+e.Removed, "fault"), names); {
+	case n == 0:
+		return "It shows without any fault"
+	case e.Minimal && e.Removed == 0:
+		return fmt.Sprintf("No fault was removed, since it needs its %s: %s", plural.Count(n, "fault"), names)
+	case e.Minimal:
+		return "It needs " + some
+	case e.Removed == 0:
+		return fmt.Sprintf("No fault was removed before the time was up. It shows with its %s: %s", plural.Count(n, "fault"), names)
+	case n == 1:
+		return "It shows with " + some
+	default:
+		return "It shows with " + some + ". Fewer may suffice"
+	}
+}
+
+func (e Examination) rate() string {
+	text := "That schedule failed again in " + e.After.String()
+	if e.After.Replays == 0 {
+		text = "That schedule has failed, but no repeat has had a clear result in time"
+	}
+	if e.Duration > 0 {
+		text += fmt.Sprintf(". A replay takes %v", e.Duration.Round(time.Second))
+	}
+	return text
+}
+
+// versions returns sentences about the replays on one version alone, or nil if there were none. Passed ones point
+// to the upgrade only if most replays with the upgrade have failed.
+func (e Examination) versions() []string {
+	old, next := e.OldAlone, e.NewAlone
+	var counts []string
+	if old.Replays > 0 {
+		counts = append(counts, fmt.Sprintf("in %v on the old version alone", old))
+	}
+	if next.Replays > 0 {
+		counts = append(counts, fmt.Sprintf("in %v on the new version alone", next))
+	}
+	if counts == nil {
+		return nil
+	}
+	told := []string{"It showed " + strings.Join(counts, ", and ")}
+	failed, replays := e.Before.Failed+e.After.Failed, e.Before.Replays+e.After.Replays
+	switch {
+	case old.Failed > 0:
+		return append(told, "So it does not need the upgrade")
+	case next.Failed > 0:
+		return append(told, "So the new version has it even without an upgrade")
+	case len(counts) == 2 && 2*failed > replays:
+		return append(told, "So the upgrade is its likely cause")
+	}
+	return append(told, "That is too little to tell whether the upgrade is its cause")
+}
+
+// moreTelling returns the examination with the smaller failed schedule, or else a. Either may be nil.
+func moreTelling(a, b *Examination) *Examination {
+	if a == nil || b != nil && b.Run != "" && (a.Run == "" || len(b.Faults) < len(a.Faults)) {
+		return b
+	}
+	return a
+}

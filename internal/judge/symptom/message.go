@@ -1,0 +1,50 @@
+package symptom
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/judge/fact"
+)
+
+// lastWords matches the line with which a program reports its end.
+var lastWords = regexp.MustCompile(`(?i)\b(panic|fatal|assert(ion)?|abort(ed|ing)?)\b|Exception\b|Error:`)
+
+// message returns the text that a node gave for the anomaly a, or "". For an Exit, that is the line by which earlier
+// revisions named it. Their results and their lines of --known depend on this choice.
+func message(a checker.Anomaly) string {
+	if text, ok := fact.Panic.In(a.Facts); ok {
+		return text
+	}
+	if line, ok := fact.Logged.In(a.Facts); ok {
+		return line.Text
+	}
+	for _, line := range slices.Backward(a.Log) {
+		if inTrace := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t"); !inTrace && lastWords.MatchString(line) {
+			return line
+		}
+	}
+	if len(a.Log) == 0 {
+		return ""
+	}
+	return a.Log[len(a.Log)-1]
+}
+
+var (
+	// number matches a number with its signs and separators, such as a time, an address or a hash.
+	number = regexp.MustCompile(`[-+]?\b(0x)?[0-9a-fA-F]*[0-9][0-9a-fA-F]*([-:.,/T][0-9a-fA-F]*[0-9][0-9a-fA-F]*)*Z?|[0-9]+`)
+	// stamp matches the numbers with which a line of a log begins.
+	stamp = regexp.MustCompile(`^(\W*N\b[\])]?\s*)+`)
+)
+
+// causeMax limits the length of a cause, in characters.
+const causeMax = 160
+
+// generalized returns a message without the parts that differ between two runs with one defect.
+func generalized(message string) string {
+	text := stamp.ReplaceAllString(number.ReplaceAllString(message, "N"), "")
+	characters := []rune(strings.Join(strings.Fields(text), " "))
+	return strings.TrimSpace(string(characters[:min(len(characters), causeMax)]))
+}

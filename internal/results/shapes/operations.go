@@ -1,0 +1,226 @@
+package shapes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/jsontext"
+)
+
+// renamesMax is the number of operations up to which a reason has a flag for each.
+const renamesMax = 5
+
+// unknownOperations returns the operations that the workload lacks, and of which a call may have had an
+// effect or has an answer.
+func (j *judgement) unknownOperations() (all []*calls) {
+	for _, c := range j.ops {
+		own := (j.ofRun || j.w.is(judgesRecords)) && slices.Contains(checker.OwnOperations, c.name)
+		matters := c.succeeded || c.first >= 0 && j.result.Verdict != checker.Valid
+		if !j.w.has(c.name) && !own && matters && !j.judgedAsWrite(c) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// judgedAsWrite reports whether the checker takes the calls of another operation for writes, and
+// may be right.
+func (j *judgement) judgedAsWrite(c *calls) bool {
+	mayRead := onlyReads(c.name) || c.succeeded && c.asked == 0 && j.result.Verdict == checker.Invalid && !among(overwriting, c.name)
+	if mayRead && j.w.is(othersWrite) {
+		return false
+	}
+	return !slices.ContainsFunc(c.sample, func(call histories.Span) bool {
+		switch j.Choice.Checker {
+		case "session":
+			return j.h.Ext(call.End, "version") == nil && j.h.Ext(call.End, "idx") == nil
+		case "lock":
+			return j.w.number == "" || j.fieldsOf(call)["token"] == nil || hasWord(c.name, "acquire", "release", "lock", "unlock")
+		}
+		return !j.w.is(othersWrite)
+	}) && (c.succeeded || j.w.is(othersWrite))
+}
+
+// doubtOperations returns why operations that the workload lacks could change the verdict, or "".
+func (j *judgement) doubtOperations() string {
+	unknownOps := j.unknownOperations()
+	if len(unknownOps) == 0 {
+		return ""
+	}
+	var names []string
+	var skipping Renames
+	for _, c := range unknownOps[:min(len(unknownOps), renamesMax)] {
+		names, skipping = append(names, fmt.Sprintf("%.40q", c.name)), append(skipping, Rename{Old: c.name})
+	}
+	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.names(), strings.Join(names, ", "), unknownOps[0].first)
+	skipsOwn := j.w.number == "" && slices.ContainsFunc(unknownOps, func(c *calls) bool { return slices.Contains(checker.OwnOperations, c.name) })
+	if j.w.is(judgesAnyName) && !skipsOwn {
+		if advice := j.otherWorkload(); advice != "" && j.result.Verdict == checker.Invalid && j.w.number == "" {
+			return why + advice
+		}
+		return ""
+	}
+	including := j.likelyRenames(unknownOps[:len(names)])
+	var included checker.Result
+	if len(including) > 0 {
+		included = j.try(j.Choice, including)
+	}
+	if included.Verdict != checker.Valid && j.keepUnexplained(unknownOps) {
+		j.result.Unchecked = append(j.result.Unchecked, "operations that the checker lacks, and that cannot explain these anomalies: "+strings.Join(names, ", "))
+		return ""
+	}
+	if len(unknownOps) > renamesMax {
+		return fmt.Sprintf("%s and %d more; --rename gives each another name, or leaves it out", why, len(unknownOps)-renamesMax)
+	}
+	if advice := j.otherWorkload(); advice != "" {
+		return why + advice
+	}
+	if decides(included) {
+		j.offer(why, "to judge these calls too, add "+including.String())
+	}
+	if unknownOps[0].name == "" {
+		return j.offer(why, "if another field names the operation, --rename can move it to f")
+	}
+	return j.offer(why, "if they neither read nor change the data, add "+skipping.String())
+}
+
+// doubtAdministration returns why an administrative call may explain the anomalies, or "". The call
+// must lie between the ops of each: the first that prepares the data, a teardown, or one that
+// closes a session.
+func (j *judgement) doubtAdministration() string {
+	if j.result.Verdict != checker.Invalid || len(j.hidden) == 0 {
+		return ""
+	}
+	h, prepared := j.original, false
+	for call := range h.Spans() {
+		name := h.F(call.Begin)
+		replacesData := !prepared && hasWord(name, preparing...) || hasWord(name, "teardown")
+		closes := j.w.is(locks) && hasWord(name, closing...)
+		if call.Outcome == histories.Fail || !replacesData && !closes || !slices.Contains(j.hidden, name) {
+			continue
+		}
+		prepared = prepared || hasWord(name, preparing...)
+		unexplained := func(a checker.Anomaly) bool {
+			precedesCall := func(op int) bool { return op < call.End && (replacesData || h.Process(op) == h.Process(call.Begin)) }
+			return !slices.ContainsFunc(a.Ops, precedesCall) || slices.Max(a.Ops) < call.Begin || aboutTokens(a) || j.causeOf(a) == noUpdate
+		}
+		if !slices.ContainsFunc(j.result.Anomalies, unexplained) {
+			return fmt.Sprintf("the checker skips op %d (%.40s), which may have changed the object; if it did not, add %s", call.Begin, name, Renames{{Old: name}})
+		}
+	}
+	return ""
+}
+
+// likelyRenames returns a rename for each of the operations that resembles one of the workload.
+func (j *judgement) likelyRenames(unknownOps []*calls) (rs Renames) {
+	for _, c := range unknownOps {
+		name := j.likelyName(c, j.w)
+		if name == "read" && j.w.is(judgesFinals) && j.followsUpdates(c, j.w) {
+			name = "final-read"
+		}
+		if name != "" && c.name != "" {
+			rs = append(rs, Rename{c.name, name})
+		}
+	}
+	return rs
+}
+
+// followsUpdates reports whether the calls c begin after all calls that change the object.
+func (s *survey) followsUpdates(c *calls, w workload) bool {
+	return !slices.ContainsFunc(w.ops, func(o operation) bool { return !o.observes() && s.of(o.name).last > c.first })
+}
+
+// likelyName returns the operation of a workload that the calls c resemble most, or "".
+func (s *survey) likelyName(c *calls, w workload) string {
+	if hasWord(c.name, unparalleled...) || hasWord(c.name, "append") && !w.is(collects) {
+		return ""
+	}
+	returns := c.answered != 0 && (c.asked == 0 || onlyReads(c.name))
+	removes := hasWord(c.name, "remove", "delete", "del", "clear", "reset", "dec", "decr", "decrement", "sub", "subtract")
+	best, most := "", 0
+	for _, o := range w.ops {
+		known, score := s.of(o.name), 0
+		switch o.role {
+		case returnsOne, returnsAny:
+			score = oneIf(returns)
+		case returnsAll:
+			score = 2 * oneIf(returns && c.answered == list)
+		case writes:
+			score = oneIf(c.asked != 0 && !returns && !removes)
+		case transacts:
+			score = oneIf(c.answered == list && s.namesMops(c))
+		case plain:
+			score = oneIf(len(w.ops) == 1 || o.name == "read" && returns)
+		}
+		if alike := known.succeeded && known.asked == c.asked && known.answered == c.answered; alike && !removes && (score > 0 || !w.is(locks) && o.role == plain && c.answered != 0) {
+			score += 2
+		}
+		if resembles := slices.Contains(meanings(c.name), o.name) || hasWord(c.name, o.name); resembles && (score > 0 || o.role == plain || o.role == swaps || c.answered == 0) {
+			score += 4
+		}
+		if o.name == "strong-read" && score > 0 && s.of("read").answered&list == 0 {
+			score += 8
+		}
+		if score > most {
+			best, most = o.name, score
+		}
+	}
+	return best
+}
+
+// namesMops reports whether the first successful call has a list of micro-operations.
+func (s *survey) namesMops(c *calls) bool {
+	part, _ := jsontext.Parts(s.h.Value(c.sample[0].End))
+	return kindOf(part[0]) == list
+}
+
+func oneIf(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// RenamesToGuess returns renames with which Guess finds a workload for h, or nil if it finds none.
+// Of several workloads it takes that which needs the fewest.
+func RenamesToGuess(h histories.History) (best Renames) {
+	a, err := adapt(h, workload{})
+	if err != nil || len(a.ops) > renamesMax {
+		return nil
+	}
+	for _, name := range []string{"linearizable/register", "set", "counter", "total-queue", "dirty-reads", "bank", "linearizable/mutex", "list-append"} {
+		j := judgement{w: workloads[name], adapted: a}
+		unknownOps := slices.DeleteFunc(slices.Clone(a.ops), func(c *calls) bool { return j.w.has(c.name) })
+		rs := j.likelyRenames(unknownOps)
+		byNameAlone := !slices.ContainsFunc(rs, func(r Rename) bool { return !slices.Contains(meanings(r.Old), r.New) })
+		recognised := byNameAlone || len(unknownOps) == 1 && len(a.ops) > 1 && a.of(unknownOps[0].name).asked == 0
+		if len(rs) == 0 || len(rs) < len(unknownOps) || !recognised || best != nil && len(rs) >= len(best) {
+			continue
+		}
+		if renamed, _, err := rs.Apply(h, false); err == nil {
+			if _, err := Guess(renamed); err == nil {
+				best = rs
+			}
+		}
+	}
+	return best
+}
+
+// OneSided returns why h shows nothing about any workload, or "": its clients only read, or only
+// add. Administrative operations do not count.
+func OneSided(h histories.History) string {
+	a, err := adapt(h, workload{})
+	only := func(f string) bool {
+		return err == nil && len(a.ops) > 0 && !slices.ContainsFunc(a.ops, func(c *calls) bool { return !slices.Contains(meanings(c.name), f) })
+	}
+	switch {
+	case only("read"):
+		return "the clients only read, so no read can show the effect of a write"
+	case only("add") && !slices.ContainsFunc(a.ops, func(c *calls) bool { return c.name == "insert" }): // the results of inserts may show an anomaly
+		return "the clients only add, so no read can show the effect of an add"
+	}
+	return ""
+}

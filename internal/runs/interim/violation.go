@@ -1,0 +1,23 @@
+// Package interim checks the history of a run in real time while the run goes on. It decides when a
+// check takes place, and which anomalies of an unfinished history the run's verdict cannot take back.
+package interim
+
+import (
+	"context"
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/runs/verdict"
+	"github.com/torture-harness/torture/run"
+)
+
+// Violations returns the violations of safety in h. h is a prefix of the history of tr, and has
+// the cause of each of its events.
+func Violations(ctx context.Context, tr *run.Trial, h histories.History) []checker.Anomaly {
+	safety := tr.Checker().(verdict.Judge)
+	safety.Ongoing = true
+	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
+	kinds := run.Kinds(r) // without those that only make a run vacuous
+	return slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool { return !slices.Contains(kinds, a.Kind) })
+}

@@ -1,0 +1,180 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/judge/fact"
+)
+
+// RateLimit is the code of the reason for a system that may limit the rate of its requests.
+const RateLimit = "rate-limit"
+
+type anomaly = checker.Anomaly
+
+// rules is the table. A rule sees only the anomalies that the rules before it have left.
+var rules = []rule{
+	{code: "permitted", effect: permit, onward: true,
+		when:   func(e *evidence) bool { return len(e.Permits) > 0 },
+		covers: (*evidence).permitted},
+
+	{code: "short-timeout", effect: vacuous, onward: true,
+		when: func(e *evidence) bool { return min(e.Manifest.Timeout, e.NodeTimeout) < e.RoundTrips },
+		covers: func(e *evidence, a anomaly, _ bool) bool {
+			return ofKinds("no-recovery", "lost-object", "unavailable")(e, a, false)
+		},
+		says: func(e *evidence, _ anomaly) string {
+			if wait := e.Manifest.Timeout; wait < e.RoundTrips {
+				return fmt.Sprintf("clients wait for %v, which is less than two round trips between nodes (%v): raise --timeout", wait, e.RoundTrips)
+			}
+			return fmt.Sprintf("the nodes' timeouts leave %v for messages, which is less than two round trips (%v): raise these timeouts", max(e.NodeTimeout, 0), e.RoundTrips)
+		}},
+	{code: "early-end", effect: unknown, onward: true,
+		when:   func(e *evidence) bool { return e.incomplete() && e.waited() < e.FinalTimeout },
+		covers: ofKinds("no-recovery", "lost-object"),
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("%s; the run ended after %v of the %v that nodes may take", a.Why, e.waited().Round(time.Second/10), e.FinalTimeout)
+		}},
+	{code: RateLimit, effect: unknown,
+		when: func(e *evidence) bool { return e.External },
+		covers: func(e *evidence, a anomaly, timely bool) bool {
+			return ofKinds("no-recovery")(e, a, timely) && fact.PartlyServed.In(a.Facts)
+		},
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("%s; torture cannot see the cause. If the system limits its rate, lower --rate (currently %g/s)", a.Why, e.Manifest.Rate)
+		}},
+	{code: "external", effect: unknown, onward: true,
+		when:   func(e *evidence) bool { return e.External },
+		covers: ofKinds("no-recovery", jobs.Stalled),
+		says:   func(_ *evidence, a anomaly) string { return a.Why + "; torture cannot see the cause" }},
+	{code: "ongoing", effect: unknown, onward: true,
+		when: func(e *evidence) bool { return e.Ongoing },
+		covers: func(e *evidence, a anomaly, timely bool) bool {
+			return timely || e.Manifest.System && a.Part == "idempotency"
+		},
+		says: fixed("the run goes on")},
+	{code: "load-ended", effect: vacuous,
+		when:   func(e *evidence) bool { return e.r.Verdict == checker.Invalid && e.endedFor() != "" },
+		covers: (*evidence).lacksTime,
+		says:   fixed("the load and the faults ended early, since a violation was certain")},
+	{code: "overload", effect: excuse,
+		when:   func(e *evidence) bool { return e.RealTime && len(e.r.Anomalies) > 0 && health.Late(e.h) != "" },
+		covers: (*evidence).overloaded,
+		says:   func(e *evidence, _ anomaly) string { return health.Late(e.h) }},
+
+	{code: "no-leader", effect: note,
+		when:   func(e *evidence) bool { return e.LeaderProbe && !e.incomplete() && !e.sawLeader() },
+		covers: (*evidence).waitedForLeader,
+		says:   fixed(noLeader),
+		states: func(*evidence, anomaly) (string, any) { return fact.NoLeader.Holds() },
+		skips:  func(*evidence) string { return "faults at the leader: " + noLeader }},
+	{code: "unhealed", effect: note,
+		when:   func(e *evidence) bool { return e.RealTime },
+		covers: func(e *evidence, a anomaly, _ bool) bool { return len(e.failedHeals(a)) > 0 },
+		says:   func(e *evidence, a anomaly) string { return strings.Join(e.failedHeals(a), "; ") },
+		skips:  (*evidence).unhealed},
+	{code: "obstacle", effect: note,
+		when:   func(e *evidence) bool { return e.RealTime },
+		covers: func(e *evidence, a anomaly, _ bool) bool { return len(e.obstacles(a)) > 0 },
+		says: func(e *evidence, a anomaly) string {
+			return "torture's own faults were in the way: " + strings.Join(e.obstacles(a), ", ")
+		},
+		states: func(e *evidence, a anomaly) (string, any) { return fact.Obstacles.Are(e.obstacles(a)...) }},
+	{code: "mute-service", effect: note,
+		when:   func(e *evidence) bool { return len(e.Manifest.Services) == len(e.Nodes) },
+		covers: func(e *evidence, a anomaly, _ bool) bool { return e.muteService(a) != "" },
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("%s answered nothing in the whole run: if it is no part of the cluster, pass --treat %[1]s=bystander", e.muteService(a))
+		}},
+	{code: "stuck-element", effect: note,
+		when:   func(e *evidence) bool { return e.Manifest.System && e.Manifest.Workload == "queue" },
+		covers: func(e *evidence, a anomaly, _ bool) bool { return e.dequeuedByCanary(a) != "" },
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("at least the element %s was only stuck or late: the queue delivered it when the load resumed after the final reads", e.dequeuedByCanary(a))
+		}},
+	{code: "overdue", effect: note,
+		when:   func(e *evidence) bool { return e.Manifest.System },
+		covers: (*evidence).missedByOverdueRead,
+		says: func(e *evidence, a anomaly) string {
+			return fmt.Sprintf("the final reads waited %v for it. If the system may need longer, as to deliver a job again, give it that time with --recovery",
+				e.finalReadsUntil(slices.Max(a.Ops)).Round(time.Second))
+		}},
+	{code: "fixed-keys", effect: note,
+		when: func(e *evidence) bool { return e.RealTime && e.r.Verdict == checker.Invalid && e.onlyFixedKeys() },
+		covers: func(e *evidence, a anomaly, _ bool) bool {
+			return a.Kind == e.r.Anomalies[0].Kind && slices.Equal(a.Ops, e.r.Anomalies[0].Ops)
+		},
+		says: func(e *evidence, _ anomaly) string {
+			return fmt.Sprintf("no read of a key beyond k%d returned a value. If the client's writes do not create keys, pass --variants none", e.lastFixedKey())
+		}},
+
+	{code: "broken-client", effect: void,
+		when: func(e *evidence) bool { return e.BrokenClient },
+		says: fixed("the client program is broken, so the history proves nothing about the system")},
+	{code: "stray-client", effect: void,
+		when: func(e *evidence) bool { return e.Manifest.System && len(e.strayCalls()) > 0 },
+		says: func(e *evidence, _ anomaly) string {
+			calls := e.strayCalls()
+			which := fmt.Sprintf("op %d, a %s at %s,", calls[0], e.h.F(calls[0]), e.h.Node(calls[0]))
+			if len(calls) > 1 {
+				which += fmt.Sprintf(" and %d more", len(calls)-1)
+			}
+			return which + " began and succeeded while all nodes were paused or down, so the client talks to something else than these nodes. " +
+				"Make it connect only to the addresses in its requests, and not to one that the system advertises. Turn its cache off"
+		}},
+	{code: "violation-gone", effect: vacuous,
+		when: func(e *evidence) bool { return e.r.Verdict == checker.Valid && e.endedFor() != "" },
+		says: func(e *evidence, _ anomaly) string {
+			return fmt.Sprintf("the load ended early for the anomaly %.100s, which this check does not report", e.endedFor())
+		}},
+	{code: "incomplete", effect: unknown,
+		when: (*evidence).incomplete,
+		says: func(e *evidence, _ anomaly) string {
+			c := e.h.Completeness()
+			switch {
+			case e.Cut != "":
+				return e.Cut
+			case e.File && c == histories.Truncated:
+				return fmt.Sprintf("%s. To judge this part alone, remove the field %s from its first op", Incompleteness(c), histories.OpsMark)
+			}
+			return Incompleteness(c)
+		},
+		skips: func(e *evidence) string {
+			if !e.File || e.r.Verdict != checker.Invalid {
+				return ""
+			}
+			return "the missing ops, since " + Incompleteness(e.h.Completeness())
+		}},
+	{code: "doubtful-end", effect: void,
+		when: func(e *evidence) bool {
+			return e.File && e.incomplete() && e.r.Verdict == checker.Invalid && len(e.r.Anomalies) > 0 && e.mayFakeAnomalies()
+		},
+		says: func(e *evidence, _ anomaly) string {
+			return fmt.Sprintf("%s. That may be the cause of the anomaly %s, which only the run's directory can tell: pass it to %s check",
+				Incompleteness(e.h.Completeness()), e.r.Anomalies[0].Kind, e.Program)
+		}},
+	{code: "no-ops", effect: vacuous, // a run that is killed before its first op leaves no mark
+		when: func(e *evidence) bool { return e.File && e.h.Len() == 0 && e.r.Verdict == checker.Valid },
+		says: fixed("the history has no ops")},
+}
+
+const noLeader = "no node ever passed the probe leader"
+
+// fixed returns a sentence without values.
+func fixed(sentence string) func(*evidence, anomaly) string {
+	return func(*evidence, anomaly) string { return sentence }
+}
+
+// ofKinds selects the anomalies of these kinds, unless the checker of the workload reports them for
+// something else than slow nodes. A user's checker may give its anomalies any name.
+func ofKinds(kinds ...string) func(*evidence, anomaly, bool) bool {
+	return func(e *evidence, a anomaly, timely bool) bool {
+		return slices.Contains(kinds, a.Kind) && (timely || !e.ofWorkload(a))
+	}
+}

@@ -1,0 +1,207 @@
+// Package verdict makes the verdict on a run or a file from the result of its checkers. Decide applies
+// one ordered table of rules, which docs/internals/verdicts.md describes.
+//
+// A rule reads the circumstances, the history, and the kinds, ops and facts of anomalies. It never reads a
+// sentence, and makes its own only after it has decided.
+package verdict
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/targets"
+)
+
+// Circumstances are what the rules know besides the history. The history itself has its completeness.
+type Circumstances struct {
+	Manifest store.Manifest
+	Nodes    []string
+	Permits  []targets.Permit // those that hold under the run's flags
+
+	WithHealth  bool // only the first part of the result judges the guarantees of the workload
+	RealTime    bool // the nodes ran on a machine, and so may have been late
+	External    bool // torture did not start the system
+	LeaderProbe bool // the system declares a probe for its leader
+
+	RoundTrips   time.Duration // two round trips between nodes
+	NodeTimeout  time.Duration // the time that the nodes' timeouts leave for messages
+	FinalTimeout time.Duration // the time that nodes may take to serve the final operations
+	Outlast      time.Duration // the time for which a node must still fail after an overload
+
+	Ongoing      bool   // the run still goes on
+	BrokenClient bool   // a defect of the client has ended the run
+	Cut          string // the reason to give for an incomplete history; "" for a general one
+
+	File         bool   // the history is a file, without the directory of its run
+	ReadsRecords bool   // the checker of the file reads the records of nodes
+	Program      string // the name of torture in commands
+}
+
+// A Judge is a checker whose results go through Decide. Trial.Checker of package run returns one, so that
+// a caller that knows how the run ended can add that.
+type Judge struct {
+	Checker checker.Checker
+	// Share repeats a share of the judgement of one of Checker's parts, as reason.ShareOfStat describes. It may be nil.
+	Share checker.Checker
+	Circumstances
+}
+
+// Check implements checker.Checker.
+func (j Judge) Check(ctx context.Context, h histories.History) checker.Result {
+	r := Decide(j.Checker.Check(ctx, h), h, j.Circumstances)
+	if j.Share == nil || j.Ongoing {
+		return r
+	}
+	// The share goes through the rules by itself, so that r gets none of its anomalies and reasons twice.
+	c := j.Circumstances
+	c.Permits = nil // they apply to the workload alone
+	for _, share := range Decide(checker.All(r.Checker, j.Share).Check(ctx, h), h, c).Parts {
+		if i := slices.IndexFunc(r.Parts, func(part checker.Result) bool { return part.Checker == reason.ShareOf(share.Stats) }); i >= 0 {
+			r.Parts = slices.Insert(slices.Clip(r.Parts), i+1, share)
+		}
+	}
+	return r
+}
+
+// Decide returns the final result for h, given that of its checkers. It does not modify r.
+func Decide(r checker.Result, h histories.History, c Circumstances) checker.Result {
+	e := &evidence{Circumstances: c, h: h, r: r}
+	e.because(Reasons(r)...)
+	for _, rule := range rules {
+		if rule.when(e) {
+			e.apply(rule)
+		}
+	}
+	if e.r.Verdict == checker.Vacuous {
+		e.because(append(Reasons(e.r), reason.Of(writeError(h), nil)...)...)
+	}
+	e.listTestedWrites()
+	return e.r
+}
+
+// listTestedWrites lists the writes after the recovery as checked if the workload's checker has a verdict, and
+// otherwise as unchecked.
+func (e *evidence) listTestedWrites() {
+	for _, part := range e.r.Parts {
+		nodes, tested := part.Stats[reason.TestedStat].([]string)
+		if !tested {
+			continue
+		}
+		what := reason.TestedWrites + " at " + strings.Join(nodes, ", ")
+		if v := e.r.Parts[0].Verdict; v == checker.Valid || v == checker.Invalid {
+			e.r.Checked = append(slices.Clip(e.r.Checked), what)
+		} else {
+			e.r.Unchecked = append(slices.Clip(e.r.Unchecked), what+": the workload's checker has no verdict")
+		}
+	}
+}
+
+// Reasons returns the reasons for the verdict of r.
+func Reasons(r checker.Result) []reason.Reason { return reason.Of(r.Why, r.Reasons) }
+
+// A rule is a row of the table.
+type rule struct {
+	code   string // of its reason; results store it, so it never changes
+	effect effect
+	when   func(*evidence) bool
+	// covers selects the anomalies, if the effect is about anomalies. timely and onward are as in reason.Rule.
+	covers func(e *evidence, a checker.Anomaly, timely bool) bool
+	onward bool
+	// says returns the sentence of the reason or the note, given the anomaly if there is one.
+	says   func(*evidence, checker.Anomaly) string
+	states func(*evidence, checker.Anomaly) (string, any) // a fact that a note adds; may be nil
+	skips  func(*evidence) string                         // an entry for Result.Unchecked, or ""; may be nil
+}
+
+// An effect is what a rule does to a result.
+type effect string
+
+const (
+	permit  effect = "permit"  // the anomalies are listed as permitted, and do not count
+	unknown effect = "unknown" // the anomalies are withheld, and their checkers have no verdict
+	vacuous effect = "vacuous" // the anomalies are withheld, and their checkers are vacuous
+	excuse  effect = "excuse"  // like unknown, and the result lists the kinds as excused
+	note    effect = "note"    // the anomalies stand, and get a likely cause
+	void    effect = "void"    // the whole result is replaced by the verdict unknown
+)
+
+// settingAside has the effects that remove anomalies.
+var settingAside = map[effect]reason.Effect{permit: reason.Permit, unknown: reason.Unknown, vacuous: reason.Vacuous, excuse: reason.Excuse}
+
+// evidence is what the rules read, and the result so far.
+type evidence struct {
+	Circumstances
+	h histories.History
+	r checker.Result
+
+	cached *timeline.Timeline
+	// These are nil until the rule overload needs them.
+	requests []request
+	streaks  map[scope][]streak
+}
+
+// timeline returns the timeline of the history, which most verdicts do not need.
+func (e *evidence) timeline() *timeline.Timeline {
+	if e.cached == nil {
+		e.cached = timeline.Of(e.h)
+	}
+	return e.cached
+}
+
+// because sets the reasons of the result.
+func (e *evidence) because(reasons ...reason.Reason) {
+	e.r.Why, e.r.Reasons = reason.Fields(reasons...)
+}
+
+// apply changes the result by a rule whose circumstances hold.
+func (e *evidence) apply(rule rule) {
+	why := func(a checker.Anomaly) reason.Reason { return reason.Reason{Code: rule.code, Why: rule.says(e, a)} }
+	switch {
+	case rule.effect == void:
+		e.because(why(checker.Anomaly{}))
+		e.r = checker.Result{Checker: e.r.Checker, Why: e.r.Why, Reasons: e.r.Reasons}
+	case rule.effect == note:
+		e.note(rule)
+	case rule.covers != nil:
+		covers := func(a checker.Anomaly, timely bool) bool { return rule.covers(e, a, timely) }
+		e.r = e.r.SetAside(reason.Rule[checker.Anomaly]{Effect: settingAside[rule.effect], Covers: covers, Onward: rule.onward, Because: why})
+	case e.r.Verdict != checker.Invalid: // the rule is about the verdict, and cannot refute an anomaly
+		e.r.Verdict = map[effect]checker.Verdict{unknown: checker.Unknown, vacuous: checker.Vacuous}[rule.effect]
+		e.because(append([]reason.Reason{why(checker.Anomaly{})}, Reasons(e.r)...)...)
+	}
+	if rule.skips == nil {
+		return
+	}
+	if what := rule.skips(e); what != "" {
+		e.r.Unchecked = append(slices.Clip(e.r.Unchecked), what)
+	}
+}
+
+// note adds the rule's sentence to each listed anomaly that it covers. If such an anomaly is a reason for the
+// verdict, the sentence becomes one too.
+func (e *evidence) note(rule rule) {
+	e.r.Anomalies = slices.Clone(e.r.Anomalies)
+	for i, a := range e.r.Anomalies {
+		if !rule.covers(e, a, false) {
+			continue
+		}
+		sentence, facts := rule.says(e, a), fact.Builder{Map: maps.Clone(a.Facts)}
+		if rule.states != nil {
+			facts.Add(rule.states(e, a))
+		}
+		e.r.Anomalies[i].Why, e.r.Anomalies[i].Facts = a.Why+"; "+sentence, facts.Map
+		reasons, added := Reasons(e.r), reason.Reason{Code: a.Kind, Why: sentence}
+		if at := slices.IndexFunc(reasons, func(r reason.Reason) bool { return r.Code == a.Kind }); at >= 0 && !slices.Contains(reasons, added) {
+			e.because(slices.Insert(reasons, at+1, added)...)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package clients
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/system"
+)
+
+// setUp lets a client prepare the system. It asks the writable nodes in turn, since only the leader
+// may be able to do that. Each attempt gets 1/turns of the time limit, and none begins after that limit.
+// If none succeeds, the error passes through fail.
+func (g *Group) setUp(ctx context.Context, writable []string, turns int, fail func(error) error) error {
+	if len(writable) == 0 {
+		return nil
+	}
+	limit, answers := max(g.bootTime(), g.patience.setup), make([]error, len(writable))
+	for i, giveUp := 0, time.Now().Add(limit); ; i = (i + 1) % len(writable) {
+		done := g.setUpAt(ctx, writable[i], limit/time.Duration(turns))
+		if done.Type == histories.OK {
+			return g.cfg.Failure()
+		}
+		if err := g.rest(ctx); err != nil {
+			return err
+		}
+		if answers[i] = g.describe(done); time.Now().After(giveUp) {
+			return fail(fmt.Errorf("the client's setup did not succeed within %v%s. Its last answers:\n%w",
+				limit, g.advise("Check the client, or declare a longer boot time"), errors.Join(answers...)))
+		}
+	}
+}
+
+// writable returns the nodes to which clients may send writes.
+func (g *Group) writable() []string {
+	var writable []string
+	for _, n := range g.cfg.System.Nodes {
+		if !n.Internal && !n.ReadOnly {
+			writable = append(writable, n.Name)
+		}
+	}
+	return writable
+}
+
+// setUpAt makes one attempt with a new client of node, and returns its outcome. A client that is no
+// system.SetupClient succeeds at once.
+func (g *Group) setUpAt(ctx context.Context, node string, timeout time.Duration) histories.Op {
+	c, err := g.connect(ctx, node)
+	if err != nil {
+		return histories.Op{}
+	}
+	if c, ok := c.(system.VariantClient); ok {
+		g.supports = c.Supports()
+	}
+	if c, ok := c.(system.SetupClient); ok {
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		err = c.Setup(limited, g.cfg.FirstKey)
+	} else {
+		g.supports = append(slices.Clip(g.supports), variant.NoSetup)
+	}
+	done, broken := system.Complete(histories.Op{F: "setup", Node: node}, nil, err)
+	if broken = errors.Join(broken, closeClient(c)); broken != nil && ctx.Err() == nil {
+		g.cfg.Fail(broken)
+	}
+	return done
+}
