@@ -49,72 +49,44 @@ func (s selector) match(path string) (length int) {
 func (s selector) has(path string) bool { return s.match(path) > 0 }
 
 // leaf is the package that reads and writes JSON text. Every package may import it.
-const leaf = "internal/jsontext"
+const leaf = "internal/base/jsontext"
 
-// layers lists the components of the module, from the bottom up. A package belongs to the component
-// that names it most precisely. It may import its own component, and those of lower layers. Tests are free.
-var layers = [][]selector{
-	{leaf, "internal/runfile"},
-	{"histories", "node/."},
-	{"internal"},
-	{"generators", "checker internal/recovery", "system/.", "host", "node"},
-	{"nemesis/.", "internal/extent", "internal/registers", "internal/rounds", "internal/real/upgrade"},
-	{"nemesis", "internal/symptom", "internal/follow"},
-	{"sim", "targets", "internal/workload"},
-	{"system internal/real"},
-	{"internal/verdict"},
-	{"run", "docker", "systems"},
-	{"report internal/tracker", "run/explore", "internal/adapter"},
-	{"run/conduct"},
-	{"run/hunt"},
-	{"run/matrix"},
-	{"cli", root},
-	{"cmd"},
-	{"internal/testaid " + cliTestAid},
-}
-
-// cliTestAid has the code that the tests of commands share. Like a test, it may import every package.
-const cliTestAid selector = "cli/internal/clitest"
-
-// componentOf returns the component of a package and its layer. The component is "" if layers lacks it.
-func componentOf(path string) (component selector, layer int) {
-	for i, components := range layers {
-		for _, c := range components {
-			if c.match(path) > component.match(path) {
-				component, layer = c, i
-			}
-		}
-	}
-	return component, layer
-}
-
-// bans forbid imports that the layers would allow.
+// bans keep packages apart that the rooms would let import each other. A ban applies to the packages that from
+// selects, and but does not.
 var bans = []struct {
-	from, except, to selector
-	why              string
+	from, but, to selector
+	why           string
 }{
+	{"node/.", "", "histories system internal/data", "a node depends on nothing but its environment"},
+	{"histories", "", "node system internal/data", "a history is the same for all kinds of nodes"},
 	{"histories checker targets generators/synth nemesis/ledger host", "histories/store", "histories/store", "it works on histories, wherever they are stored"},
+	{"system/. internal/data/trace internal/data/corruption internal/judge/recovery internal/workloads", "", "histories/store", "it works on histories, wherever they are stored"},
 	{"checker", "checker/all checker/pattern/. checker/internal/keyvalue", subjects, "checkers know nothing of each other, and share code through checker/internal"},
-	{"system/. internal/trace internal/corruption internal/registers internal/workload internal/recovery internal/real/canary", "", "histories/store", "it works on histories, wherever they are stored"},
 	{"checker/internal/keyvalue", "", selector(strings.Replace(string(subjects), "checker/linear", "", 1)), "it needs only linear, since a linearizable history is sequentially consistent"},
 	{"generators/synth", "", "generators/. node internal", "its histories test the checkers, so it shares no code with them"},
-	{"checker", "checker/pattern checker/internal/replies", "internal/record internal/recordreader", "only the checkers of patterns know the protocols of torture's own nodes"},
-	{"sim nemesis", "", "checker", "faults and worlds do not depend on how a history is judged"},
+	{"checker", "checker/pattern checker/internal/replies", "internal/data/record internal/data/recordreader", "only the checkers of patterns know the protocols of torture's own nodes"},
+	{"generators", "", "nemesis", "the scheduler of faults is one generator among others"},
+	{"sim nemesis generators", "", "checker", "operations, faults and worlds do not depend on how a history is judged"},
+	{"nemesis/.", "", "nemesis/ledger", "the scheduler knows only what the history says of a world"},
+	{"node/nodetest", "", "targets", "it drives the nodes of any target"},
 	{"sim docker nemesis/ledger", "", "generators targets", "a world knows nothing of the targets in it, nor of their workloads"},
-	{"docker", "", "sim", "the worlds share code through nemesis/ledger"},
-	{"run report targets sim cli/internal " + root, "", "docker host", "it sees containers only as a run.Place"},
-	{"run report " + root, "", "internal/adapter/containers", "the library must not link Docker's client"},
-	{"internal/real", "", "system/compose targets/all", "run imports it, and must not link large modules"},
+	{"docker host", "", "sim", "the worlds share code through nemesis/ledger"},
+	{"run report targets sim internal/results internal/hunts cli/internal " + root, "cli/internal/clitest", "docker host", "it sees containers only as a run.Place"},
+	{"run report " + root, "", "internal/runs/containers", "the library must not link Docker's client"},
+	{"internal/worlds", "", "docker system/compose targets/all", "run imports it, and must not link large modules"},
 	{"cli/internal", "", "cli/process cli/terminal", "it works for a command, and knows nothing of the terminal"},
-	{"cli", "", "systems targets/all targets/raft targets/primary targets/total", "it is the command for whatever targets it is given"},
+	{"cli", "cli/internal/clitest", "systems targets/all targets/raft targets/primary targets/total", "it is the command for whatever targets it is given"},
+	{"cli", "", root, "the library is for users' tests"},
+	{root, "", "cli", "the library links no command"},
 	{"cmd", "", "docker run sim internal " + root, "it only passes the targets to cli"},
 }
 
 // pure reports whether a package must do without the network, files and the time of day.
 func pure(path string) bool {
 	const (
-		included selector = "histories node internal generators checker system/. nemesis sim targets run internal/real/canary internal/real/sequence internal/real/treat internal/testaid/conformance"
-		exempt   selector = "histories/store internal/tracker internal/proc internal/resources internal/runclock internal/real internal/adapter internal/testaid run/conduct run/explore run/hunt run/matrix"
+		included selector = "histories node generators checker system/. nemesis sim targets run/. run/compare internal/base internal/data internal/judge internal/faults internal/workloads " +
+			"internal/worlds/treat internal/runs/verdict internal/hunts/steer internal/testaid/conformance"
+		exempt selector = "histories/store internal/base/proc internal/base/resources internal/data/runclock"
 	)
 	return included.match(path) > exempt.match(path)
 }
@@ -155,31 +127,28 @@ func TestImports(t *testing.T) {
 }
 
 func wrongImports(path string, imports []string) (wrong []string) {
-	component, layer := componentOf(path)
-	if component == "" {
-		return []string{path + " has no place among the layers of deps_test.go"}
-	}
-	if cliTestAid.has(path) {
-		return nil
+	floor := floorOf(path)
+	if floor < 0 {
+		return []string{path + " is in no room: move it to internal/ROOM, or add it to the table in rooms_test.go"}
 	}
 	for _, imp := range imports {
 		for _, l := range loans {
-			if l.breaks(path, imp) {
+			if floor != testRoom && l.breaks(path, imp) {
 				wrong = append(wrong, fmt.Sprintf("%s imports %s: only packages of %s may, and of it only %v: %s", path, imp, l.dir, l.only, l.why))
 			}
 		}
 		of, ours := fromRoot(imp)
-		if pure(path) && selector("net os syscall internal/proc").has(of) {
+		if pure(path) && selector("net os syscall internal/base/proc").has(of) {
 			wrong = append(wrong, fmt.Sprintf("%s imports %s: its results must follow from its arguments alone, or a run cannot be repeated", path, imp))
 		}
 		if !ours {
 			continue
 		}
-		if other, otherLayer := componentOf(of); other != component && otherLayer >= layer {
-			wrong = append(wrong, fmt.Sprintf("%s imports %s, which is not in a lower layer", path, of))
+		if other := floorOf(of); other > floor {
+			wrong = append(wrong, fmt.Sprintf("%s imports %s, but the room %s is above the room %s", path, of, rooms[other].name, rooms[floor].name))
 		}
 		for _, b := range bans {
-			if b.from.has(path) && !b.except.has(path) && b.to.has(of) {
+			if b.from.has(path) && !b.but.has(path) && b.to.has(of) {
 				wrong = append(wrong, fmt.Sprintf("%s imports %s, and may not: %s", path, of, b.why))
 			}
 		}
@@ -322,8 +291,8 @@ func TestRules(t *testing.T) {
 		{"checker/pattern/raft", module + "checker/internal/records", false},
 		{"checker/internal/checkertest", "os", true},
 		{"checker", module + "sim", true},
-		{"checker/pattern/raft", module + "internal/record", false},
-		{"checker/linear", module + "internal/record", true},
+		{"checker/pattern/raft", module + "internal/data/record", false},
+		{"checker/linear", module + "internal/data/record", true},
 		{"checker", module + "histories/store", true},
 		{"generators", module + "histories", false},
 		{"generators", module + "nemesis", true},
@@ -369,9 +338,9 @@ func TestRules(t *testing.T) {
 		{"cli", strings.TrimSuffix(module, "/"), true},
 		{"run/hunt", strings.TrimSuffix(module, "/"), true},
 		{"report", module + "cli", true},
-		{"internal/plural", module + "run", true},
-		{"internal/real/clients", module + "docker", true},
-		{"internal/adapter/containers", module + "docker", false},
+		{"internal/base/plural", module + "run", true},
+		{"internal/worlds/clients", module + "docker", true},
+		{"internal/runs/containers", module + "docker", false},
 		{"cli", module + "internal/testaid/short", true},
 		{"novel", "fmt", true},
 		{"cli", module + "docker", false},
