@@ -83,9 +83,9 @@ func (r *reader) portChooses(s *service, all []*service) bool {
 
 // makeBystander makes s a bystander, or turns it off if it needs the engine's machine.
 func (r *reader) makeBystander(s *service, why string) {
-	s.kind, s.why, s.part = treat.Bystander, why, partNone
+	s.kind, s.why, s.part = treat.Bystander, because(why), partNone
 	if need := r.needsMachine(s); need != "" {
-		s.kind, s.why = treat.Off, why+", and it needs "+need
+		s.kind, s.why = treat.Off, because(why+", and it needs "+need)
 	}
 }
 

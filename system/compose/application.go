@@ -44,7 +44,7 @@ func (r *reader) hasAskedPort(s *service) bool {
 // isChosenEntry reports whether the user has made a node of s, which is one by default. Such a request
 // chooses s as the only entry.
 func (s *service) isChosenEntry() bool {
-	return s.kind == treat.Node && (s.why == byTreatFlag || s.why == byTreatKey) && !s.seemsHelper
+	return s.kind == treat.Node && s.why.namesKind() && !s.seemsHelper
 }
 
 // portChoosesStore reports whether --port names a port of a store, which no other service has.
@@ -139,7 +139,7 @@ func (r *reader) arrangeApplication(services []*service) bool {
 	}
 	for _, s := range filter(rest, func(s *service) bool { return !s.stated }) {
 		if slices.ContainsFunc(entries, func(entry *service) bool { return sameRole(s, entry) || s.mayBePeerOf(entry) }) {
-			s.kind, s.why = treat.Node, why
+			s.kind, s.why = treat.Node, because(why)
 		} else {
 			r.placeBehind(s, entries[0], rest)
 		}
@@ -157,7 +157,7 @@ func (s *service) isContacted(all []*service) bool {
 // mayBePeerOf reports whether s may belong to one cluster with entry, which only a probe or a port in
 // its x-torture has made a node. Such a setting does not take the clients from the other members.
 func (s *service) mayBePeerOf(entry *service) bool {
-	onlyImplied := entry.stated && entry.why == ""
+	onlyImplied := entry.why.basis == onNodeKeys
 	mayListen := s.declaredPorts() != nil || entry.declaredPorts() == nil
 	return onlyImplied && mayListen && s.part == partServer && s.sameTier(entry) && !s.hasOtherPorts(entry)
 }
@@ -179,7 +179,7 @@ func (r *reader) makeHelper(s *service) {
 	case s.neverEnds():
 		r.makeBystander(s, why+", but it never ends")
 	default:
-		s.kind, s.why, s.part = treat.Job, why, partNone
+		s.kind, s.why, s.part = treat.Job, because(why), partNone
 	}
 }
 
@@ -202,5 +202,5 @@ func (r *reader) placeBehind(s, entry *service, all []*service) {
 	if s.product != nil {
 		what = s.product.name + "; "
 	}
-	s.kind, s.why = treat.Internal, what+"clients connect to "+entry.Name+" instead"
+	s.kind, s.why = treat.Internal, because(what+"clients connect to "+entry.Name+" instead")
 }

@@ -10,13 +10,6 @@ import (
 	"github.com/torture-harness/torture/internal/worlds/treat"
 )
 
-// Reasons for a kind that the user has stated.
-const (
-	byTreatFlag = "--treat"
-	byTreatKey  = "x-torture.treat"
-	hasNoPort   = "it has no port"
-)
-
 // classify sets the kind of each service. --treat decides first, then x-torture, and then guesses. A
 // service without any sign of another kind is a node, so that no member escapes the faults.
 //
@@ -26,10 +19,10 @@ func (r *reader) classify(services []*service) {
 	link(services)
 	r.borrowVolumes(services)
 	for _, s := range services {
-		if s.kind, s.why = s.statedKind(); s.why != byTreatKey && waitsUntil(services, s, types.ServiceConditionCompletedSuccessfully) {
-			s.kind, s.why = treat.Job, "another service waits for it to complete"
+		if s.kind, s.why = s.statedKind(); s.why.basis != onTreatKey && waitsUntil(services, s, types.ServiceConditionCompletedSuccessfully) {
+			s.kind, s.why = treat.Job, because("another service waits for it to complete")
 		}
-		if portless := treat.MeansNoPort(r.settings.Port.Named("", s.handles()...)); portless && s.kind != treat.Job && s.why != byTreatKey {
+		if portless := treat.MeansNoPort(r.settings.Port.Named("", s.handles()...)); portless && s.kind != treat.Job && s.why.basis != onTreatKey {
 			s.kind, s.why = treat.Internal, hasNoPort
 		}
 		if kind := r.settings.Treat.Named("", s.handles()...); kind != "" {
@@ -60,11 +53,11 @@ func (r *reader) guessCluster(services []*service) {
 	for _, s := range services {
 		kind, why := r.guess(s, services)
 		s.seemsHelper = kind != ""
-		onlyImplied := s.why != byTreatFlag && s.why != byTreatKey && s.why != hasNoPort
+		onlyImplied := !s.why.namesKind() && s.why.basis != onNoPort
 		if !s.stated {
 			s.kind, s.why = cmp.Or(kind, treat.Node), why
 		} else if kind != "" && s.kind.IsNode() && onlyImplied {
-			r.note(s.at(), "x-torture makes %s a node, although %s. If it is no member of the cluster, pass --treat %[1]s=%[3]s", s.Name, why, kind)
+			r.note(s.at(), "x-torture makes %s a node, although %s. If it is no member of the cluster, pass --treat %[1]s=%[3]s", s.Name, why.text, kind)
 		}
 	}
 	keepClients(services)
@@ -74,15 +67,15 @@ func (r *reader) guessCluster(services []*service) {
 // guess returns the kind of s and the reason, if s seems to be no node. Otherwise the kind is "".
 // A bystander is off if it needs the engine's socket, or the host's network, processes or files. So is a
 // single unknown service that mounts the socket, if no service depends on it.
-func (r *reader) guess(s *service, all []*service) (treat.Kind, string) {
+func (r *reader) guess(s *service, all []*service) (treat.Kind, reason) {
 	kind, why := r.guessHelper(s, all)
 	need := r.needsMachine(s)
 	if kind == treat.Bystander && need != "" {
-		return treat.Off, why + ", and it needs " + need
+		return treat.Off, because(why.text + ", and it needs " + need)
 	}
 	related := func(other *service) bool { return other != s && (other.sameTier(s) || r.awaits(other.Name, s.Name)) }
 	if kind == "" && need == "the engine's socket" && s.product == nil && s.GetScale() == 1 && !slices.ContainsFunc(all, related) {
-		return treat.Off, "it needs " + need
+		return treat.Off, because("it needs " + need)
 	}
 	return kind, why
 }
@@ -98,7 +91,7 @@ func keepClients(services []*service) {
 		}
 		for _, s := range filter(services, fits) {
 			if !s.stated {
-				s.kind, s.why = treat.Node, "no other service serves clients"
+				s.kind, s.why = treat.Node, because("no other service serves clients")
 			}
 		}
 	}
@@ -111,13 +104,13 @@ func findTiers(members []*service) {
 	for _, s := range filter(members, func(s *service) bool { return !s.stated && s.product != nil }) {
 		for _, above := range serving {
 			if above.product != nil && listedIn(s.product.under, above.product.name) {
-				s.kind, s.why = treat.Internal, fmt.Sprintf("%s behind %s", s.product.name, above.product.name)
+				s.kind, s.why = treat.Internal, because(fmt.Sprintf("%s behind %s", s.product.name, above.product.name))
 				break
 			}
 			// A single unknown service is more likely an application that uses the cluster.
 			isCluster := containers(filter(serving, above.sameTier)) >= max(2, containers(filter(members, s.sameTier)))
 			if above.product == nil && listedIn(s.product.under, "*") && isCluster {
-				s.kind, s.why = treat.Internal, fmt.Sprintf("%s behind %s", s.product.name, above.Name)
+				s.kind, s.why = treat.Internal, because(fmt.Sprintf("%s behind %s", s.product.name, above.Name))
 				break
 			}
 		}
@@ -146,7 +139,7 @@ func (r *reader) followPorts(services []*service) {
 	promote := !slices.ContainsFunc(offering, func(s *service) bool { return s.kind.Serves() })
 	if promote {
 		for _, s := range filter(offering, func(s *service) bool { return !s.stated }) {
-			s.kind, s.why = treat.Node, "it has the port of --port"
+			s.kind, s.why = treat.Node, because("it has the port of --port")
 		}
 	}
 	if !slices.ContainsFunc(offering, func(s *service) bool { return s.kind.Serves() }) {
@@ -155,7 +148,7 @@ func (r *reader) followPorts(services []*service) {
 	for _, s := range members {
 		hasOthers := len(s.possiblePorts()) > 0 && !slices.Contains(offering, s)
 		if hasOthers && !s.stated && s.kind.Serves() && r.settings.Port.Named("", s.handles()...) == "" {
-			s.kind, s.why = treat.Internal, "it lacks the port of --port"
+			s.kind, s.why = treat.Internal, because("it lacks the port of --port")
 		}
 	}
 }

@@ -117,10 +117,10 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	}
 	p.Notes, p.Reasons = texts(r.notes), map[string]string{}
 	for _, s := range services {
-		p.Reasons[s.Name] = s.why
+		p.Reasons[s.Name] = s.why.text
 		for _, node := range s.nodes {
 			if s.kind.IsNode() && r.settings.Treat.Named(node, s.handles()...) != "" {
-				p.Reasons[node] = byTreatFlag
+				p.Reasons[node] = byTreatFlag.text
 			}
 		}
 	}

@@ -84,7 +84,8 @@ func (r *reader) onlyTier(tier, all []*service) string {
 
 // isBystanderByName reports whether only its name makes a bystander of s, which is built here and uses a store.
 func (s *service) isBystanderByName(all []*service) bool {
-	named := bystanderIn(s.Name) != "" && s.knownBystander() == "" && !s.isBalancer()
+	_, known := s.knownBystander()
+	named := bystanderIn(s.Name) != "" && !known && !s.isBalancer()
 	return s.kind == treat.Bystander && !s.stated && named && s.Build != nil && s.usesAny(withPart(all, partStore))
 }
 

@@ -26,23 +26,23 @@ type setting struct {
 // statedKind returns the kind that the x-torture of s gives it, and the reason. The kind is "" if there
 // is none. A port or a probe shows that the author of the file means a node.
 // So do data, members, admin and clients: true.
-func (s *service) statedKind() (treat.Kind, string) {
+func (s *service) statedKind() (treat.Kind, reason) {
 	keys, _ := s.Extensions[extension].(map[string]any)
 	if kind := treat.Kind(fmt.Sprint(keys["treat"])); kind.Valid() {
 		return kind, byTreatKey
 	}
 	if clients, err := strconv.ParseBool(fmt.Sprint(keys["clients"])); err == nil && !clients {
-		return treat.Internal, "clients: false"
+		return treat.Internal, because("clients: false")
 	}
 	if s.statesNoPort() {
 		return treat.Internal, hasNoPort
 	}
 	for _, key := range []string{"clients", "port", "alive", "ready", "leader", "replica", "data", "members", "admin"} {
 		if keys[key] != nil {
-			return treat.Node, ""
+			return treat.Node, byNodeKeys
 		}
 	}
-	return "", ""
+	return "", reason{}
 }
 
 // extend applies the x-torture of s to n, except for its kind.

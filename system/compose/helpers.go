@@ -35,21 +35,21 @@ func bystanderIn(name string) string {
 	return ""
 }
 
-// knownBystander returns the reason why the command or the image of s is that of a bystander, or "". The name
+// knownBystander returns the reason why the command or the image of s is that of a bystander, if it is. The name
 // of a program with a subcommand says little: bin/console runs workers and migrations.
-func (s *service) knownBystander() string {
+func (s *service) knownBystander() (_ reason, known bool) {
 	if s.server() != nil {
-		return ""
+		return reason{}, false
 	}
 	if len(s.script.programs) == 1 {
 		if what := bystanderIn(s.script.programs[0]); what == balancer || what != "" && !s.script.hasSubcommand() {
-			return "its command starts " + what
+			return resembles("its command starts", what), true
 		}
 	}
 	if what := bystanderIn(s.imageName()); what != "" {
-		return "its image is " + what
+		return resembles("its image is", what), true
 	}
-	return ""
+	return reason{}, false
 }
 
 // setupWord matches a word in the name of a job. It omits bootstrap and seed, which are also names of members.
@@ -69,11 +69,11 @@ var setupWord = regexp.MustCompile(`(init|setup)$|^(init|setup)|^(create|creator
 // A job that never ends, or is always restarted, is a bystander unless deploy.mode declares it. A service
 // with the image and command of a member never becomes a bystander by its name. Its name makes it a job
 // only if it waits for at least two other services.
-func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
+func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, reason) {
 	if s.server() != nil {
-		return "", ""
+		return "", reason{}
 	}
-	if why := s.knownBystander(); why != "" {
+	if why, known := s.knownBystander(); known {
 		return treat.Bystander, why
 	}
 	others := filter(all, func(other *service) bool { return other != s })
@@ -84,7 +84,7 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	hasTwin := slices.ContainsFunc(others, func(other *service) bool { return other.mayBeMember() && s.sameStart(other) })
 	seemsMember := hasTwin || isPeer && slices.ContainsFunc(others, s.sameTier)
 	if what := bystanderIn(s.Name); what != "" && (!ofProduct || confirmed) && !seemsMember {
-		return treat.Bystander, "its name suggests " + what
+		return treat.Bystander, resembles("its name suggests", what)
 	}
 	listens := len(s.Ports)+len(s.Expose) > 0
 	// The image of a product starts its server if the command is absent or has only options. A service
@@ -94,13 +94,13 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	why := ""
 	switch {
 	case s.Deploy != nil && strings.HasSuffix(s.Deploy.Mode, "-job"):
-		return treat.Job, "deploy.mode"
+		return treat.Job, because("deploy.mode")
 	case s.script.ends && (!listens || s.Entrypoint != nil || s.Command[0] != "echo"): // the image may be an echo server
 		why = "its command starts no program"
 	case listens || isPeer || s.GetScale() > 1:
-		return "", ""
+		return "", reason{}
 	case s.script.stays && slices.ContainsFunc(others, s.sameStem): // the image's entrypoint may start a server
-		return "", ""
+		return "", reason{}
 	case s.script.onlyTools():
 		why = "its command only runs " + strings.Join(s.script.programs[:min(3, len(s.script.programs))], ", ")
 	case listedIn("mc flyway liquibase curl", s.imageName()):
@@ -110,14 +110,14 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, string) {
 	case hasWord("up join cluster form start starter", s.Name) && s.product != nil && s.script.programs != nil && len(s.DependsOn) > 1 && s.runsAfterMembers(all):
 		why = "its name and its dependencies suggest a set-up step"
 	case s.script.stays && s.script.programs == nil && !ofProduct:
-		return treat.Bystander, "its command only waits"
+		return treat.Bystander, because("its command only waits")
 	default:
-		return "", ""
+		return "", reason{}
 	}
 	if s.neverEnds() {
-		return treat.Bystander, why + ", but it never ends"
+		return treat.Bystander, because(why + ", but it never ends")
 	}
-	return treat.Job, why
+	return treat.Job, because(why)
 }
 
 func (s *service) neverEnds() bool {

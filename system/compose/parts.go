@@ -118,7 +118,7 @@ func withPart(services []*service, parts ...part) []*service {
 // isBalancer reports whether s runs a well-known proxy.
 func (s *service) isBalancer() bool {
 	if s.kind == treat.Bystander {
-		return strings.HasSuffix(s.why, balancer)
+		return s.why.basis == onBalancer
 	}
 	return s.product == nil && slices.ContainsFunc(append([]string{s.imageName(), s.Name}, s.script.programs...), func(name string) bool { return bystanderIn(name) == balancer })
 }

@@ -24,10 +24,20 @@ const (
 	byExtension = extension
 )
 
+// A portSource says where a choice comes from.
+type portSource int
+
+const (
+	fromService portSource = iota // the service's own declaration, or its product
+	fromUser                      // --port or x-torture
+	fromMembers                   // another member has the port
+)
+
 // A choice is the port for the clients of a service.
 type choice struct {
-	port uint16 // 0: unknown
-	why  string
+	port   uint16 // 0: unknown
+	why    string // for users
+	source portSource
 	// guess means that the file does not declare the port. If the image exposes only one, that one prevails.
 	guess bool
 	none  bool     // the service has no port, even if its image exposes one
@@ -182,10 +192,10 @@ func (r *reader) choosePorts(members []*service) {
 		}
 		s.port = s.inferPort(filter(members, func(other *service) bool { return s.sameTier(other) && s.kind.Serves() == other.kind.Serves() }))
 		if s.node.Port != 0 {
-			s.port = choice{port: s.node.Port, why: byExtension}
+			s.port = choice{port: s.node.Port, why: byExtension, source: fromUser}
 		}
 		if i := slices.Index(serving, s); i >= 0 && asked != nil {
-			s.port, s.node.Port = choice{why: byPortFlag}, 0
+			s.port, s.node.Port = choice{why: byPortFlag, source: fromUser}, 0
 			switch own := common(asked, s.possiblePorts()); {
 			case len(asked) == 1:
 				s.port.port = asked[0]
@@ -225,7 +235,7 @@ func agreeOnProtocol(serving []*service) {
 		}
 		chosen = common(s.product.ports, chosen)
 		if port := append(common(chosen, sharedPorts(tier)), chosen...)[0]; port != s.port.port {
-			s.port.port, s.port.why = port, borrowed
+			s.port.port, s.port.why, s.port.source = port, borrowed, fromMembers
 		}
 	}
 }
@@ -248,7 +258,7 @@ func (s *service) borrowPort(members []*service) {
 		}
 	}
 	if ports = distinct(ports); len(ports) == 1 && s.port.port == 0 {
-		s.port = choice{port: ports[0], why: borrowed, guess: true}
+		s.port = choice{port: ports[0], why: borrowed, source: fromMembers, guess: true}
 	}
 }
 

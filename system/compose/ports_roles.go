@@ -16,8 +16,8 @@ func (r *reader) correctPorts(members, all []*service) {
 		declared := s.port.all
 		switch {
 		case s.statesNoPort():
-			s.port = choice{none: true, why: byExtension}
-		case s.port.why == byPortFlag || s.port.why == byExtension:
+			s.port = choice{none: true, why: byExtension, source: fromUser}
+		case s.port.source == fromUser:
 			continue
 		case s.product != nil:
 			if r.application {
@@ -27,7 +27,7 @@ func (r *reader) correctPorts(members, all []*service) {
 			s.port = choice{none: true, why: "expose is that of a server"}
 		case r.application:
 			s.port = s.applicationPort(all)
-		case s.kind == treat.Internal && s.port.why == borrowed && !s.hasLender(members) && !r.probesPort(s):
+		case s.kind == treat.Internal && s.port.source == fromMembers && !s.hasLender(members) && !r.probesPort(s):
 			s.port = choice{none: true}
 		}
 		lacksPort := s.port.port == 0 && declared == nil
@@ -76,7 +76,7 @@ func (s *service) storePort(all []*service) choice {
 // hasLender reports whether a member with the task of s declares the port that s has borrowed.
 func (s *service) hasLender(members []*service) bool {
 	return slices.ContainsFunc(members, func(other *service) bool {
-		return other.port.port == s.port.port && other.port.why != borrowed && s.sameTask(other)
+		return other.port.port == s.port.port && other.port.source != fromMembers && s.sameTask(other)
 	})
 }
 
@@ -134,7 +134,7 @@ func (s *service) applicationPort(all []*service) choice {
 	}
 	for _, other := range filter(all, s.sameRole) {
 		if ports := other.mainPorts(); len(ports) == 1 {
-			return choice{port: ports[0], why: borrowed, guess: true}
+			return choice{port: ports[0], why: borrowed, source: fromMembers, guess: true}
 		}
 	}
 	return choice{}

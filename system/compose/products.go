@@ -167,7 +167,7 @@ func serverOf(program string) *product {
 // identify returns the product that s runs, or nil. The command counts first, since one image can have
 // several servers. A proxy or a monitor is not the product that it serves.
 func (s *service) identify() *product {
-	if s.knownBystander() != "" {
+	if _, known := s.knownBystander(); known {
 		return nil
 	}
 	text := s.description()

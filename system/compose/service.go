@@ -24,7 +24,7 @@ type service struct {
 
 	// Results of classify.
 	kind    treat.Kind
-	why     string   // the reason for kind; "": it is a node by default
+	why     reason   // for kind; without a text, it is a node by default
 	stated  bool     // a flag or x-torture has decided kind
 	product *product // nil: not a well-known system
 	script  script

@@ -36,7 +36,7 @@ func (r *reader) summary(all system.System, services []*service) (text string, a
 		}
 	}
 	for _, s := range filter(services, func(s *service) bool { return s.kind == treat.Off }) {
-		rows = append(rows, row{cells: [5]string{s.Name, string(s.kind), "-", "-", s.why}})
+		rows = append(rows, row{cells: [5]string{s.Name, string(s.kind), "-", "-", s.why.text}})
 	}
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
@@ -62,7 +62,7 @@ func (r *reader) summary(all system.System, services []*service) (text string, a
 // cells returns the service, kind, port, data directories and reasons of n, a container of s.
 func (r *reader) cells(s *service, n system.Node) [5]string {
 	if !s.kind.IsNode() {
-		return [5]string{s.Name, string(s.kind), "-", "-", s.why}
+		return [5]string{s.Name, string(s.kind), "-", "-", s.why.text}
 	}
 	kind, why := s.kind, s.why
 	if named := treat.Kind(r.settings.Treat.Named(n.Name, s.handles()...)); named.IsNode() {
@@ -94,5 +94,5 @@ func (r *reader) cells(s *service, n system.Node) [5]string {
 		dirs = append(dirs, v.Path+" (shared)")
 	}
 	data := cmp.Or(strings.Join(dirs, ", "), "image's volumes, if any")
-	return [5]string{s.Name, string(kind), port, data, strings.Join(distinct([]string{why, whyPort}), "; ")}
+	return [5]string{s.Name, string(kind), port, data, strings.Join(distinct([]string{why.text, whyPort}), "; ")}
 }
