@@ -6,11 +6,11 @@
 package excerpt
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -152,7 +152,7 @@ type likeness int
 const (
 	notShown   likeness = iota
 	sameKind            // perhaps only because calls are missing, such as the write of a value that was read
-	sameReason          // with the same calls, or with the same sentence apart from the numbers of ops
+	sameReason          // see search.isSame
 )
 
 // search is the search for the excerpt of one anomaly.
@@ -202,7 +202,7 @@ func (s *search) try(added []int) (histories.History, likeness) {
 				was = append(was, indices[n])
 			}
 		}
-		if slices.Equal(s.callsOf(was), s.named) || unnumbered(a.Why) == unnumbered(s.anomaly.Why) {
+		if s.isSame(a, s.callsOf(was)) {
 			return h, sameReason
 		}
 		shown = sameKind
@@ -210,10 +210,16 @@ func (s *search) try(added []int) (histories.History, likeness) {
 	return h, shown
 }
 
-var opNumber = regexp.MustCompile(`\bop \d+`)
-
-// unnumbered returns a sentence without the numbers of its ops.
-func unnumbered(why string) string { return opNumber.ReplaceAllString(why, "op") }
+// isSame reports whether a, an anomaly of an excerpt, has the same reason as the one that is sought. calls
+// are those of its ops in the whole history. If the last call, the key and the facts are the same, other
+// calls may stand in for the earlier ones. An example is another begin of the same stall.
+func (s *search) isSame(a checker.Anomaly, calls []int) bool {
+	if last := len(s.named) - 1; len(calls) != len(s.named) || calls[last] != s.named[last] {
+		return false
+	}
+	sameFacts := maps.EqualFunc(a.Facts, s.anomaly.Facts, func(x, y json.RawMessage) bool { return bytes.Equal(x, y) })
+	return slices.Equal(calls, s.named) || a.Key == s.anomaly.Key && sameFacts
+}
 
 // build returns the history of ops, which may have completions without invocations.
 func build(ops []histories.Op) (histories.History, error) {

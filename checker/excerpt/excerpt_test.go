@@ -2,6 +2,7 @@ package excerpt
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -91,6 +92,31 @@ func TestCut(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Keys, facts and calls decide whether two anomalies have the same reason, and their sentences do not.
+func TestIsSame(t *testing.T) {
+	facts := func(node string) map[string]json.RawMessage {
+		return map[string]json.RawMessage{"nodes": histories.Encode(node)}
+	}
+	s := search{anomaly: checker.Anomaly{Key: "k", Facts: facts("n1")}, named: []int{4, 8}}
+	for _, test := range []struct {
+		name, key, node string
+		calls           []int
+		want            bool
+	}{
+		{"the same calls", "other", "n2", []int{4, 8}, true},
+		{"another earlier call", "k", "n1", []int{2, 8}, true},
+		{"another last call", "k", "n1", []int{4, 6}, false},
+		{"a missing call", "k", "n1", []int{8}, false},
+		{"no call", "k", "n1", nil, false},
+		{"another key", "other", "n1", []int{2, 8}, false},
+		{"another fact", "k", "n2", []int{2, 8}, false},
+	} {
+		if got := s.isSame(checker.Anomaly{Key: test.key, Facts: facts(test.node)}, test.calls); got != test.want {
+			t.Errorf("%s: got %v", test.name, got)
+		}
 	}
 }
 
