@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -174,7 +175,7 @@ func (a *app) checkRun(ctx context.Context, c *conduct.Conductor, tr *run.Trial,
 		}
 		return a.printOutcomeOr(a.addRun(o, commandError(err)))
 	}
-	if tr.Manifest.Services == nil {
+	if !targetkind.Of(tr.Manifest).TakesJudge {
 		return errors.New("--judge: the target defines the checkers for this run's directory. Pass the run's history.jsonl instead")
 	}
 	o, err := c.JudgeBy(ctx, judge, tr, dir, cut)

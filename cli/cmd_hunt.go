@@ -17,8 +17,8 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/targets"
@@ -171,7 +171,7 @@ func (a *app) printHunt(r hunts.Result, summed bool) error {
 			if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
 				printError(a.stderr, "torture: ", said)
 			}
-			if last.Manifest.World == containers.Name {
+			if worldkind.Named(last.Manifest.World).Spawns {
 				a.console().printShrinking(r)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
@@ -46,7 +46,7 @@ EXIT STATUS
 			if err := requirePositive(cmd, "times"); err != nil {
 				return err
 			}
-			if _, _, err := a.choosePlace(cmd.Context(), containers.Name); err != nil {
+			if _, _, err := a.choosePlace(cmd.Context(), worldkind.ForImages().Name); err != nil {
 				return err
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())

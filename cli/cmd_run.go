@@ -63,8 +63,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 			return a.withMistake(err, t, s)
 		}
 	}
-	engine := containerView{a, t, s}.engine(ctx)
-	engine.Place = place
+	engine := containerView{a, t, s}.engine(ctx, place)
 	tr, faults, err := a.planner().Run(t, s, engine, func(line string) { a.warn("%s", line) })
 	if err != nil {
 		return err
@@ -100,5 +99,5 @@ func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
 
 // planner returns the Planner of this command, whose flags must be parsed.
 func (a *app) planner() planner.Planner {
-	return planner.Planner{Conductor: a.conductor(), Containers: a.containers.Place(), CheckImage: images.Validate}
+	return planner.Planner{Conductor: a.conductor(), CheckImage: images.Validate}
 }

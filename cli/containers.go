@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -22,19 +23,20 @@ func (a *app) addContainerFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&a.containers.Binary, "binary", "", "Linux build of torture, which runs built-in targets and injects faults inside containers (default: this executable; if it cannot run there, torture uses a bundled Linux build or compiles one)")
 }
 
-// choosePlace returns the world that --world names. For auto it returns containers if an
-// engine answers and has the image, else the simulator, and the reason in one line. For
-// docker it fails if the engine cannot run containers.
+// places returns the worlds of the commands besides the simulator.
+func places(options containers.Options) []run.Place {
+	return []run.Place{options.Place(), external.Place()}
+}
+
+// choosePlace returns the world that --world names, and fails if that world is not ready. For auto it
+// returns containers if an engine answers and has the image, else the simulator, and the reason in one line.
 func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, why string, err error) {
 	options := a.containers
 	options.Say = a.inform
-	engine := options.Place()
-	switch asked {
-	case run.Simulator().Name:
-		return run.Simulator(), "", nil
-	case engine.Name, spec.Auto:
-	default:
-		return place, "", planner.ErrUnknownWorld(asked)
+	if asked == spec.Auto {
+		place = options.Place()
+	} else if place, err = planner.Select(asked, places(options)); err != nil || place.Ready == nil {
+		return place, "", err
 	}
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
@@ -42,15 +44,15 @@ func (a *app) choosePlace(ctx context.Context, asked string) (place run.Place, w
 		err = containers.AnswersSoon(ctx)
 	}
 	if err == nil {
-		why, err = engine.Ready(ctx)
+		why, err = place.Ready(ctx)
 	}
 	switch {
 	case ctx.Err() != nil:
-		return place, "", verdictError(checker.Unknown)
+		return run.Place{}, "", verdictError(checker.Unknown)
 	case err == nil && asked == spec.Auto:
-		return engine, why, nil
+		return place, why, nil
 	case asked == spec.Auto:
 		return run.Simulator(), strings.Join(strings.Fields(err.Error()), " "), nil
 	}
-	return engine, "", failed(err)
+	return place, "", failed(err)
 }

@@ -9,11 +9,12 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -35,7 +36,7 @@ func newHuntView(a *app, t targets.Target, s spec.Spec) huntView {
 	if s.External() {
 		return soakView{a, t, s}
 	}
-	if s.InContainers() {
+	if s.SpawnsNodes() {
 		return containerView{a, t, s}
 	}
 	return simulatorView{a, t, s, &campaign.Simulator{
@@ -101,19 +102,23 @@ type containerView struct {
 }
 
 func (v containerView) plan(ctx context.Context, env campaign.Env) (*campaign.Campaign, error) {
-	return v.engine(ctx).Plan(env, v.target, v.spec)
+	place, err := planner.Select(v.spec.World, places(v.app.containers))
+	if err != nil {
+		return nil, err
+	}
+	return v.engine(ctx, place).Plan(env, v.target, v.spec)
 }
 
-func (v containerView) engine(ctx context.Context) campaign.Engine {
+func (v containerView) engine(ctx context.Context, place run.Place) campaign.Engine {
 	a := v.app
-	engine := campaign.Engine{Place: a.containers.Place()}
+	engine := campaign.Engine{Place: place}
 	engine.Ready = func() (err error) {
 		if !v.spec.Given("on") { // else the pods run the containers
-			_, _, err = a.choosePlace(ctx, containers.Name)
+			_, _, err = a.choosePlace(ctx, place.Name)
 		}
 		return err
 	}
-	if !v.spec.Given("on") {
+	if worldkind.Named(place.Name).NeedsEngine && !v.spec.Given("on") {
 		engine.Injectable = func(kinds []string) ([]string, error) { return a.injectable(ctx, v.target, v.spec, kinds) }
 	}
 	engine.Resolve = func(tr *run.Trial) (system.System, error) {

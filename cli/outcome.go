@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runs/external"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/report"
@@ -25,7 +25,7 @@ import (
 // conductor returns the Conductor that executes and judges the runs of this command.
 func (a *app) conductor() *conduct.Conductor {
 	return &conduct.Conductor{
-		Targets: a.catalogue(), Places: []run.Place{a.containers.Place(), external.Place()}, Sabotage: a.sabotage,
+		Targets: a.catalogue(), Places: places(a.containers), Sabotage: a.sabotage,
 		Store: a.store, Args: a.args, Program: a.torture(), Limits: a.limits, Logger: a.runLogger, Say: a.inform, Leaves: a.process.SetAdvice, Watch: a.console().watch,
 		Exit: func() { a.process.Exit(exitFailed) }, Hang: a.hangLimit, Handler: a.handlerLimit,
 	}
@@ -131,7 +131,7 @@ func (a *app) printReport(in report.Input) error {
 func replacesGuarantee(m store.Manifest, all targets.Catalogue) bool {
 	t, err := all.Named(m.Target)
 	i := slices.Index(t.WorkloadNames(), m.Workload)
-	if err != nil || i < 0 || m.Services != nil || m.Model == "" {
+	if err != nil || i < 0 || !targetkind.Of(m).Promises || m.Model == "" {
 		return false
 	}
 	w, p := t.Workloads[i], targets.Params{Options: node.Options{Flags: m.Flags}}

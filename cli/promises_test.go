@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
@@ -69,7 +70,7 @@ func TestUnpromisedFaultsAreNoAccusation(t *testing.T) {
 		{redis.Target, store.Manifest{Nemesis: []string{"power"}, Writeback: "strict"}, "power with --writeback strict"},
 		{redis.Target, store.Manifest{Nemesis: []string{"corrupt"}, Services: []string{"db", "db", "db"}}, ""}, // the user's claim
 	} {
-		c.m.World = containers.Name
+		c.m.World = worldkind.Containers.Name
 		tr, err := run.NewTrial(c.target, c.m, nil, containers.Options{}.Place())
 		if err != nil {
 			t.Fatal(err)
@@ -99,7 +100,7 @@ func TestDisksOfARun(t *testing.T) {
 		{store.Manifest{Nemesis: []string{"disk"}, Writeback: "none"}, nil, "none"},
 		{store.Manifest{Nemesis: []string{"disk"}, Writeback: "strict"}, nil, "--writeback matters only in a power loss: add power to --nemesis"},
 	} {
-		c.m.World = containers.Name
+		c.m.World = worldkind.Containers.Name
 		tr, err := run.NewTrial(redis.Target, c.m, c.script, containers.Options{}.Place())
 		got := tr.Manifest.Writeback
 		if err != nil {
@@ -114,7 +115,7 @@ func TestDisksOfARun(t *testing.T) {
 // Replays and shrinking begin with the stored manifest, which decides the rules of the disks.
 func TestReplayKeepsItsDisks(t *testing.T) {
 	trial := func(m store.Manifest) store.Manifest {
-		m.World, m.Nemesis = containers.Name, []string{"power"}
+		m.World, m.Nemesis = worldkind.Containers.Name, []string{"power"}
 		tr, err := run.NewTrial(redis.Target, m, nil, containers.Options{}.Place())
 		if err != nil {
 			t.Fatal(err)

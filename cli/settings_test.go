@@ -12,8 +12,8 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/kube/pod"
-	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -60,7 +60,7 @@ func sampleArgs(t *testing.T, f *pflag.Flag) (args []string) {
 		values = own.Values[len(own.Values)-1:]
 	}
 	if f.Name == "world" {
-		values = []string{containers.Name}
+		values = []string{worldkind.Containers.Name}
 	}
 	if values == nil {
 		t.Fatalf("--%s: add a sample of the type %s", f.Name, f.Value.Type())

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
@@ -117,7 +118,7 @@ func (t text) notes(c census) (notes []string) {
 		}
 	}
 	if c.nemesis {
-		if m.Services != nil && !m.Schedule && strings.Contains(m.Budget, "=") { // the default has limits for quorums
+		if !targetkind.Of(m).KnownTolerance && !m.Schedule && strings.Contains(m.Budget, "=") { // the default has limits for quorums
 			notes = append(notes, "nodes that may be down at once (--budget): "+m.Budget)
 		}
 		for _, model := range models(h) {

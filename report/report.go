@@ -23,6 +23,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/histories/tally"
 	wording "github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
@@ -103,7 +104,7 @@ func (in Input) facts() [][2]string {
 		add(name, m.Flags[name])
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Settings)) {
-		if m.Services != nil { // those of a named target are among its flags
+		if !targetkind.Of(m).SettingsAreFlags {
 			facts = append(facts, [2]string{name, m.Settings[name]})
 		}
 	}

@@ -1,6 +1,9 @@
 package report
 
-import "github.com/torture-harness/torture/histories/store"
+import (
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
+)
 
 // A report has the manifest of a run, but not its run.Place. The functions of this file derive
 // from the manifest what a report must know about the world.
@@ -15,4 +18,4 @@ func foreignClients(m store.Manifest) bool { return m.System || m.Target == "" }
 
 // simulatedClocks reports whether the nodes of the run m had the simulator's clocks, which differ
 // even without a fault.
-func simulatedClocks(m store.Manifest) bool { return m.World == "sim" }
+func simulatedClocks(m store.Manifest) bool { return worldkind.Named(m.World).SkewedClocks }

@@ -7,51 +7,30 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// abilities are what a kind of world can do. Callers ask for the ability that they need, and not
-// for the kind of world.
-type abilities struct {
-	repeatable  bool  // see Place.Repeatable
-	inProcess   bool  // see Place.InProcess
-	crashPoints bool  // a fault can end a node between two given effects
-	cost        cost  // of work in measured runs
-	clock       clock // adapts a run to the way in which time passes
-}
-
-// A cost has the settings by which a world limits the throughput of nodes. A world does not support
-// those that are 0.
-type cost struct {
-	service, sync time.Duration // of one event and of one sync, in virtual time
-	cpus          float64       // cores for each container
-}
-
-var (
-	// In a simulation, throughput would be unlimited without a cost.
-	simulation = abilities{
-		repeatable: true, inProcess: true, crashPoints: true, clock: virtualTime{},
-		cost: cost{service: 100 * time.Microsecond, sync: time.Millisecond},
+// can returns the abilities of p. Each of torture's worlds has its own in the package worldkind. Any
+// other place has those that follow from Exact and External, even if it shares a name with such a world.
+func (p Place) can() worldkind.Traits {
+	if w := worldkind.Named(p.Name); w.Name != "" && w.Title == p.Title && w.Repeatable == p.Exact && w.External == p.External {
+		return w
 	}
-	// A whole cluster of containers must fit one machine.
-	processes = abilities{clock: realTime{}, cost: cost{cpus: 0.1}}
-)
-
-// can returns the abilities that p declares.
-func (p Place) can() abilities {
 	if p.Exact {
-		return simulation
+		return worldkind.Traits{Repeatable: true, InProcess: true, VirtualTime: true, CrashPoints: true, Cost: worldkind.Simulator.Cost}
 	}
-	return processes
+	return worldkind.Traits{SlowsDisks: !p.External, Cost: worldkind.Containers.Cost}
 }
 
 // Repeatable reports whether a manifest and its schedule decide the whole history of a run in p.
 // Only such a run can be shrunk by Shrink, or compared with its replay.
-func (p Place) Repeatable() bool { return p.can().repeatable }
+func (p Place) Repeatable() bool { return p.can().Repeatable }
 
 // InProcess reports whether the nodes of p run inside this process. They then write no logs or other
 // files, need no engine, and leave nothing behind if the process dies.
-func (p Place) InProcess() bool { return p.can().inProcess }
+func (p Place) InProcess() bool { return p.can().InProcess }
 
 // realSyncMax is the longest time of a sync at a real system. It lasts through the recovery, in which nodes must answer in time.
 const realSyncMax = 100 * time.Millisecond
@@ -59,23 +38,23 @@ const realSyncMax = 100 * time.Millisecond
 // unsupported returns an error for each setting of m and each fault of script that p cannot enact.
 func (p Place) unsupported(m store.Manifest, script []histories.Op) (errs []error) {
 	can := p.can()
-	if m.ServiceTime > 0 && can.cost.service == 0 {
+	if m.ServiceTime > 0 && can.Cost.Service == 0 {
 		errs = append(errs, errors.New("--service-time works only in the simulator. Leave it out, or use --world sim"))
 	}
 	switch {
-	case m.SyncTime == 0 || can.cost.sync > 0:
-	case !m.System || p.External:
+	case m.SyncTime == 0 || can.Cost.Sync > 0:
+	case !m.System || !can.SlowsDisks:
 		errs = append(errs, errors.New("--sync-time works only in the simulator, and for a real system that torture starts. Leave it out"))
 	case m.SyncTime > realSyncMax:
 		errs = append(errs, fmt.Errorf("--sync-time %v: want at most %v for a real system. For slower syncs, use the fault disk", m.SyncTime, realSyncMax))
 	}
-	if m.CPUs > 0 && can.cost.cpus == 0 {
+	if m.CPUs > 0 && can.Cost.CPUs == 0 {
 		errs = append(errs, errors.New("--cpus works only in containers. In the simulator, use --service-time"))
 	}
-	if p.External && (m.Services == nil || len(m.Nemesis)+len(script) > 0) {
+	if p.External && (!targetkind.Of(m).UserDeclared || len(m.Nemesis)+len(script) > 0) {
 		errs = append(errs, fmt.Errorf("the world %s is only for the nodes of --at, and has neither faults nor schedules", p.Name))
 	}
-	if can.crashPoints {
+	if can.CrashPoints {
 		return errs
 	}
 	for _, op := range script {
@@ -100,7 +79,7 @@ func Moved(m store.Manifest, script []histories.Op, world string, places ...Plac
 		return m, script, err
 	}
 	m.World, m.Timeout, m.ServiceTime, m.SyncTime, m.CPUs = p.Name, 0, 0, 0, 0
-	if !p.can().crashPoints {
+	if !p.can().CrashPoints {
 		script = WithoutPlaces(script)
 	}
 	return m, script, nil

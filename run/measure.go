@@ -23,8 +23,8 @@ func Measured(t targets.Target, s targets.Setup, p Place) (store.Manifest, []his
 	for _, phase := range s.Load {
 		m.Load = append(m.Load, store.Phase{For: phase.For, Rate: phase.Rate})
 	}
-	cost := p.can().cost
-	m.ServiceTime, m.SyncTime, m.CPUs = cost.service, cost.sync, cost.cpus
+	cost := p.can().Cost
+	m.ServiceTime, m.SyncTime, m.CPUs = cost.Service, cost.Sync, cost.CPUs
 	for _, k := range s.Faults {
 		m.Nemesis = append(m.Nemesis, string(k))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/system"
@@ -59,8 +60,9 @@ type Setting struct {
 
 // Simulator returns the simulator, which needs no environment.
 func Simulator() Place {
+	w := worldkind.Simulator
 	return Place{
-		Name: "sim", Title: "the simulator", Exact: true, Kinds: sim.Kinds(),
+		Name: w.Name, Title: w.Title, Exact: w.Repeatable, Kinds: sim.Kinds(),
 		Timeout: time.Second, Interval: 1500 * time.Millisecond, TimeLimit: simulated,
 		Launch: func(_ context.Context, tr *Trial, _ Setting) (World, error) { return tr.Simulated(), nil },
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/nemesis"
@@ -108,7 +109,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 	errs = append(errs, err)
 	tr.faults = tr.clock().pace(nemesis.Plan{
 		Kinds: tr.kinds, Interval: m.Interval, Aim: aim, Budget: budget, Cluster: cluster, TimeLimit: m.TimeLimit,
-		MinOps: tr.minOps(), Swarm: m.Swarm, Separate: m.Services != nil, Outages: m.Outages,
+		MinOps: tr.minOps(), Swarm: m.Swarm, Separate: targetkind.Of(m).SeparateFaults, Outages: m.Outages,
 	}, m)
 	errs = append(errs, tr.readTriggers())
 	if script == nil && errors.Join(errs...) == nil {
@@ -308,7 +309,12 @@ func (tr *Trial) recovery() checker.Checker {
 // minOps returns how many operations must succeed; with fewer, the run is vacuous.
 func (tr *Trial) minOps() int { return tr.clock().minOps(tr.Workload.MinOps.OrDefault()) }
 
-func (tr *Trial) clock() clock { return tr.Place.can().clock }
+func (tr *Trial) clock() clock {
+	if tr.Place.can().VirtualTime {
+		return virtualTime{}
+	}
+	return realTime{}
+}
 
 // Node returns a new node for the name.
 func (tr *Trial) Node(name string) node.Node {

@@ -3,6 +3,7 @@ package run
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -16,7 +17,7 @@ func (ownNodes) unpromised() []string { return nil }
 
 func (s realSystem) unpromised() (faults []string) {
 	t, m := s.tr.Target, s.tr.Manifest
-	if m.Services != nil {
+	if !targetkind.Of(m).Promises {
 		return nil
 	}
 	t.Faults = t.Offered()

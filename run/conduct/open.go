@@ -6,6 +6,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -16,7 +17,7 @@ import (
 // Trial is run.NewTrial with the conductor's worlds, and that of explored runs.
 func (c *Conductor) Trial(t targets.Target, m store.Manifest, script []histories.Op) (*run.Trial, error) {
 	places := c.Places
-	if m.Explored != nil || m.World == explore.Place().Name {
+	if m.Explored != nil || worldkind.Named(m.World).Stepwise {
 		places = []run.Place{explore.Place()}
 	}
 	tr, err := run.NewTrial(t, m, script, places...)

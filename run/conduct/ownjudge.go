@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/runs/ownwork"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -74,8 +75,7 @@ func (o *Outcome) earlierJudgement(substitute bool) (r checker.Result, stands bo
 		Result checker.Result
 		Error  string // of a complete run: the failure of the latest judge program
 	}
-	usersSystem := o.Manifest.Services != nil // no other run can have a judge
-	if !usersSystem || store.Dir(o.Run).Load(store.ResultName, &stored) != nil {
+	if !targetkind.Of(o.Manifest).TakesJudge || store.Dir(o.Run).Load(store.ResultName, &stored) != nil {
 		return r, false
 	}
 	if part := judgePart(stored.Result); part != nil && undecided(*part) {

@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/run"
 )
@@ -18,7 +19,7 @@ import (
 // nodes, and uses nothing that a search has remembered.
 func Place() run.Place {
 	p := run.Simulator()
-	p.Name, p.Title, p.Launch = "explore", "an exploration", nil
+	p.Name, p.Title, p.Launch = worldkind.Exploration.Name, worldkind.Exploration.Title, nil
 	p.Play = func(_ context.Context, tr *run.Trial, record func(histories.Op) error) error {
 		_, h, err := play(tr)
 		for i := 0; err == nil && i < h.Len(); i++ {

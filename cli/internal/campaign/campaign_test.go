@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/run"
@@ -57,7 +58,7 @@ func inContainers(t *testing.T, e Executor, flags string) *Campaign {
 	for _, f := range form.Flags() {
 		fs.AddFlag(f.Define(&s))
 	}
-	if err := fs.Parse(append(strings.Fields(flags), "--world", containers.Name, "--store", t.TempDir())); err != nil {
+	if err := fs.Parse(append(strings.Fields(flags), "--world", worldkind.Containers.Name, "--store", t.TempDir())); err != nil {
 		t.Fatal(err)
 	}
 	fs.Visit(func(f *pflag.Flag) { s = s.Giving(f.Name) })

@@ -39,7 +39,7 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 	if job.Repository, err = s.Pods.Repository(); err != nil {
 		return job, err
 	}
-	if s.InContainers() {
+	if s.NeedsEngine() {
 		job.EngineImage, job.PodImage = s.Pods.EngineImage, cmp.Or(s.Pods.Image, s.Pods.EngineImage)
 		p.Warn("each pod gets a Docker Engine in a privileged container, which can take over its node")
 	}
@@ -111,7 +111,7 @@ func (p *Pods) arch(ctx context.Context, c *Campaign, images Images) (string, er
 // that the paths in its runs are right on this machine.
 func PodSpec(s spec.Spec, pods int) (pod.Spec, error) {
 	ofPods := pod.Spec{Program: os.Args[0], Args: s.OfPod(pod.KnownFile).Args(), Shards: pods, Store: pod.PathOf(s.Common.Store)}
-	if !s.InContainers() {
+	if !s.NeedsEngine() {
 		if !filepath.IsLocal(s.Common.Store) || ofPods.Store == "." { // only the scratch directory is writable
 			ofPods.Store = spec.StoreDefault
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/kube/pod"
 	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/run"
@@ -36,7 +37,7 @@ services:
 `
 
 func huntSpec() spec.Spec {
-	return spec.Spec{Command: spec.Hunt, World: containers.Name, Nemesis: "all", Search: spec.Search{Seeds: 1}}
+	return spec.Spec{Command: spec.Hunt, World: worldkind.Containers.Name, Nemesis: "all", Search: spec.Search{Seeds: 1}}
 }
 
 // planWithoutEngine plans a hunt in containers, whose images are taken as they are declared.

@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
@@ -47,7 +47,7 @@ func (f Finding) manifest(seed uint64, changed map[string]string) store.Manifest
 		faults = append(faults, string(k))
 	}
 	return store.Manifest{
-		World: containers.Name, Seed: seed, Workload: f.Workload, Model: f.Model, Flags: flags, Nemesis: faults, Aim: f.Aim, Budget: f.Budget,
+		World: worldkind.ForImages().Name, Seed: seed, Workload: f.Workload, Model: f.Model, Flags: flags, Nemesis: faults, Aim: f.Aim, Budget: f.Budget,
 		Nodes: f.Nodes, Clients: f.Clients, Rate: f.Rate, Interval: f.Interval, TimeLimit: f.TimeLimit, Recovery: f.Recovery,
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -56,7 +56,7 @@ func (j *Files) repeatCommands(in report.Input) (commands []string) {
 		commands = append(commands, in.Command)
 	}
 	m := in.Manifest
-	if m.World != run.Simulator().Name && !j.command.Checks {
+	if !worldkind.Named(m.World).SeedDecides() && !j.command.Checks {
 		return commands
 	}
 	words := []string{j.command.Program}

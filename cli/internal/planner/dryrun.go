@@ -10,8 +10,9 @@ import (
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
@@ -95,15 +96,19 @@ func (p Planner) planRunWithoutEngine(t targets.Target, s spec.Spec, note func(s
 	if err != nil {
 		return nil, err
 	}
-	place := external.Place()
+	var place run.Place
 	switch {
-	case len(s.System.At) > 0:
-	case s.World == containers.Name, s.World == spec.Auto && t.System != nil:
-		place = p.Containers
-	case s.World == spec.Auto || s.World == run.Simulator().Name:
-		place = run.Simulator()
+	case s.External():
+		place = external.Place()
+	case s.World != spec.Auto:
+		place, err = Select(s.World, p.Conductor.Places)
+	case t.System != nil:
+		place, err = Select(worldkind.ForImages().Name, p.Conductor.Places)
 	default:
-		return nil, ErrUnknownWorld(s.World)
+		place = run.Simulator()
+	}
+	if err != nil {
+		return nil, err
 	}
 	tr, _, err := p.Run(t, s, campaign.Engine{Place: place}, note)
 	return tr, err
@@ -117,8 +122,12 @@ func (p Planner) planHuntWithoutEngine(t targets.Target, s spec.Spec, note func(
 	plan := new(campaign.Simulator).Plan
 	if s.External() {
 		plan = campaign.PlanSoak
-	} else if s.InContainers() {
-		plan = campaign.Engine{Place: p.Containers}.Plan
+	} else if s.SpawnsNodes() {
+		place, err := Select(s.World, p.Conductor.Places)
+		if err != nil {
+			return nil, err
+		}
+		plan = campaign.Engine{Place: place}.Plan
 	}
 	c, err := plan(env, t, s)
 	if err != nil {
@@ -132,7 +141,7 @@ func (p Planner) planHuntWithoutEngine(t targets.Target, s spec.Spec, note func(
 	}
 	p.WarnOfHuntShortage(c, note)
 	tr := *c.Trial
-	if s.InContainers() && c.Spec.Nemesis != "none" { // the trial has only the faults of one seed
+	if s.SpawnsNodes() && c.Spec.Nemesis != "none" { // the trial has only the faults of one seed
 		tr.Manifest.Nemesis = strings.Split(c.Spec.Nemesis, ",")
 	}
 	return &tr, nil
@@ -147,7 +156,7 @@ func (d *DryRun) describeHunt(s spec.Spec) {
 		return
 	}
 	d.Workload, d.Clients, d.Budget, d.TimeLimit, d.Aim = s.Base.Workload, s.Base.Clients, s.Text("budget"), s.Base.TimeLimit, s.Base.Aim
-	if s.Base.Services == nil && !s.Given("nodes") {
+	if !targetkind.Of(s.Base).ListsNodes && !s.Given("nodes") {
 		d.Nodes = 0
 	}
 }
@@ -161,7 +170,7 @@ func unchecked(s spec.Spec, tr *run.Trial) (open []string) {
 		open = append(open, "whether the nodes answer")
 	case s.World == spec.Auto && tr.System == nil:
 		open = append(open, "containers, which the run uses if Docker is available")
-	case s.InContainers() || tr.System != nil:
+	case s.NeedsEngine() || tr.System != nil:
 		open = append(open, "the Docker engine, and which faults it supports")
 	}
 	if tr.System == nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
@@ -28,7 +28,6 @@ import (
 // A Planner has the parts of the program that plans depend on.
 type Planner struct {
 	Conductor  *conduct.Conductor
-	Containers run.Place                // the world of containers; the Planner does not contact its engine
 	CheckImage func(system.Image) error // returns an error for a malformed name or recipe
 }
 
@@ -88,7 +87,7 @@ func (p Planner) Run(t targets.Target, s spec.Spec, engine campaign.Engine, warn
 	if err != nil {
 		return nil, nil, err
 	}
-	if place.Name == containers.Name && s.Schedule != "" && engine.Injectable != nil {
+	if s.Schedule != "" && engine.Injectable != nil {
 		if _, err := engine.Injectable(m.Nemesis); err != nil {
 			return nil, nil, err
 		}
@@ -113,7 +112,7 @@ func (p Planner) Run(t targets.Target, s spec.Spec, engine campaign.Engine, warn
 // givenSettings returns the settings of a run before its seed draws any, and a note for the user. With --swarm, a real
 // system has the default faults of a hunt. A run has fewer by default, so its seed would draw other settings than in the hunt.
 func (p Planner) givenSettings(t targets.Target, s spec.Spec, engine campaign.Engine, warn func(string)) (store.Manifest, string, error) {
-	drawsFaults := engine.Place.Name == containers.Name && s.Schedule == ""
+	drawsFaults := worldkind.Named(engine.Place.Name).Spawns && s.Schedule == ""
 	if drawsFaults && s.Swarm && t.System != nil && !s.Given("nemesis") {
 		return engine.Given(campaign.Env{Conductor: p.Conductor, Warn: warn}, t, s)
 	}
@@ -161,9 +160,15 @@ func BudgetNote(budget string, nodes int) string {
 	return ""
 }
 
-// ErrUnknownWorld returns the error for a value of --world that names no world.
-func ErrUnknownWorld(asked string) error {
-	return fmt.Errorf("--world %s: want %s, %s or %s", asked, spec.Auto, run.Simulator().Name, containers.Name)
+// Select returns the world that a value of --world names, which is the simulator or one of places.
+// It does not contact an engine.
+func Select(asked string, places []run.Place) (run.Place, error) {
+	for _, place := range append([]run.Place{run.Simulator()}, places...) {
+		if place.Name == asked && worldkind.Named(asked).Selectable {
+			return place, nil
+		}
+	}
+	return run.Place{}, fmt.Errorf("--world %s: want %s", asked, plural.List(append([]string{spec.Auto}, spec.Worlds()...), "or"))
 }
 
 // HuntEnv checks the flags of the search, and returns what the hunt of t needs from this program.

@@ -110,7 +110,7 @@ func (s Spec) checkPods() error {
 		return fmt.Errorf("--pods %d: want at most %d, and no more than --seeds", p.Count, hunts.ShardsMax)
 	case p.PrintJob && result != "":
 		return fmt.Errorf("--print-job has no result for --%s. Pass that flag to merge --on kubernetes", result)
-	case image != "" && !s.InContainers():
+	case image != "" && !s.NeedsEngine():
 		return fmt.Errorf("--%s applies to a hunt in containers. Pass --world docker, or leave it out", image)
 	}
 	_, err := s.Pods.Repository()

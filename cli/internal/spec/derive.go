@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
@@ -116,7 +116,7 @@ func (s Spec) WithFaults(kinds []string) Spec {
 // only the flags that decide it.
 func (s Spec) OfSeed(seed uint64) Spec {
 	kept := within(ofRun)
-	if s.InContainers() || s.External() {
+	if s.SpawnsNodes() || s.External() {
 		kept = within(ofRun, ofReader, ofMachine)
 	}
 	s = s.keeping(kept).Giving("seed")
@@ -176,5 +176,16 @@ func (s Spec) Public() Spec {
 	return s.keeping(func(f Flag) bool { return f.scope != ofJob && !f.has(private) })
 }
 
-// InContainers reports whether torture starts the nodes in containers.
-func (s Spec) InContainers() bool { return s.World == containers.Name && !s.External() }
+// world returns the traits of the world that s names. With --world auto, it has none.
+func (s Spec) world() worldkind.Traits {
+	if s.External() {
+		return worldkind.Running
+	}
+	return worldkind.Named(s.World)
+}
+
+// SpawnsNodes reports whether torture starts each node as a process of its own.
+func (s Spec) SpawnsNodes() bool { return s.world().Spawns }
+
+// NeedsEngine reports whether the nodes need a Docker Engine.
+func (s Spec) NeedsEngine() bool { return s.world().NeedsEngine }

@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/txn"
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
@@ -27,13 +28,17 @@ const (
 
 func adaptWorld(f *Flag, c Form) {
 	f.initial, f.Choices = Auto, append(Worlds(), Auto)
-	f.Usage = "where nodes run: sim (the simulator), docker (containers), or auto: docker if it is available, else sim"
+	var worlds []string
+	for _, name := range Worlds() {
+		worlds = append(worlds, name+" ("+worldkind.Named(name).Title+")")
+	}
+	f.Usage = "where nodes run: " + strings.Join(worlds, ", ") + ", or auto: docker if it is available, else sim"
 	if c.Command == Hunt {
 		f.initial, f.Choices = run.Simulator().Name, Worlds()
-		f.Usage = "where nodes run: sim (the simulator) or docker (containers); built-in real systems, --compose and --image always use docker"
+		f.Usage = "where nodes run: " + plural.List(worlds, "or") + "; built-in real systems, --compose and --image always use docker"
 	}
 	if c.real() {
-		f.initial = containers.Name
+		f.initial = worldkind.ForImages().Name
 	}
 }
 

@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 )
 
 func TestCommandsOfASoak(t *testing.T) {
-	s := Spec{Command: Run, World: containers.Name, Seed: 3, System: System{At: []string{"db:1"}, Client: "c"}}.Giving("at", "client", "seed", "time-limit")
+	s := Spec{Command: Run, World: worldkind.Containers.Name, Seed: 3, System: System{At: []string{"db:1"}, Client: "c"}}.Giving("at", "client", "seed", "time-limit")
 	s.Base.TimeLimit = 8 * time.Hour
 	soak := s.Soak()
 	for got, want := range map[string]string{

@@ -13,12 +13,11 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/hunts/kube/registry"
-	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/internal/worlds/treat"
-	"github.com/torture-harness/torture/run"
 )
 
 // The commands that have a Spec.
@@ -34,7 +33,14 @@ const Auto = "auto"
 const StoreDefault = "runs"
 
 // Worlds returns the names of the worlds, as --world takes them.
-func Worlds() []string { return []string{run.Simulator().Name, containers.Name} }
+func Worlds() (names []string) {
+	for _, w := range worldkind.All {
+		if w.Selectable {
+			names = append(names, w.Name)
+		}
+	}
+	return names
+}
 
 // A Spec holds the settings of one command. A field has its default unless its flag is Given.
 // Methods return changed copies, so goroutines may share a Spec.

@@ -14,10 +14,10 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 )
 
@@ -74,20 +74,20 @@ func (p Program) AfterOutcome(o *conduct.Outcome) string {
 func worthShrinking(o *conduct.Outcome) bool {
 	m := o.Manifest
 	livelock := slices.ContainsFunc(o.Result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == "livelock" })
-	removable := m.World == run.Simulator().Name || len(m.Nemesis) > 0
+	removable := worldkind.Named(m.World).SeedDecides() || len(m.Nemesis) > 0
 	return removable && o.State == store.Complete && !m.Schedule && m.Explored == nil && !livelock
 }
 
 // AfterRun returns the next command for the outcome of the command run with the settings s.
 func (p Program) AfterRun(s spec.Spec, o *conduct.Outcome) string {
-	simulatesTrigger := s.Base.Triggers != nil && o.Manifest.World == run.Simulator().Name
+	simulatesTrigger := s.Base.Triggers != nil && worldkind.Named(o.Manifest.World).Repeatable
 	huntable := s.Schedule == "" && !simulatesTrigger
 	switch {
 	case o.Verdict == checker.Valid && s.External():
 		return p.commandOf(s, s.Soak().Args())
 	case o.Verdict == checker.Valid && huntable:
 		s.Command, s.World = spec.Hunt, o.Manifest.World
-		if s.InContainers() && !o.Manifest.System { // a hunt of these nodes is simulated by default
+		if s.SpawnsNodes() && !o.Manifest.System { // a hunt of these nodes is simulated by default
 			s = s.Giving("world")
 		}
 		return p.commandOf(s, withoutSeed(s.Args()))

@@ -12,15 +12,14 @@ import (
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
-
-// Name is the name of the world in flags and in run.json.
-const Name = "docker"
 
 // Options are the user's choices for runs in containers.
 type Options struct {
@@ -32,8 +31,9 @@ type Options struct {
 
 // Place returns the world that runs nodes in containers on a Docker Engine.
 func (o Options) Place() run.Place {
+	w := worldkind.Containers
 	return run.Place{
-		Name: Name, Title: "containers", Kinds: slices.Sorted(slices.Values(append(docker.Kinds(), nemesis.RealKinds...))),
+		Name: w.Name, Title: w.Title, Kinds: slices.Sorted(slices.Values(append(docker.Kinds(), nemesis.RealKinds...))),
 		Timeout: 5 * time.Second, Interval: 3 * time.Second, TimeLimit: func([]string) time.Duration { return time.Minute },
 		Ready: o.ready, Resolve: resolve, Launch: o.launch,
 	}
@@ -58,7 +58,7 @@ func resolve(ctx context.Context, tr *run.Trial, say func(string)) (system.Syste
 	if err != nil {
 		return s, err
 	}
-	if line := realsystem.Adopted(*tr.System, s); line != "" && tr.Manifest.Services != nil {
+	if line := realsystem.Adopted(*tr.System, s); line != "" && targetkind.Of(tr.Manifest).UserDeclared {
 		say(line)
 	}
 	if err := realsystem.CheckDisks(s, tr.Manifest.Nemesis, tr.Triggers()); err != nil {
@@ -99,7 +99,8 @@ func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.
 	if tr.System != nil {
 		cfg.Foreign = &docker.Foreign{
 			System: *tr.System, Connect: realsystem.Connect(t, tr.Workload, *tr.System, store.Dir(s.Dir)),
-			Requests: tr.Workload.Requests, Workload: m.Workload, Clients: m.Clients, First: tr.First(), AskAll: m.Services != nil, Seed: m.Seed,
+			Requests: tr.Workload.Requests, Workload: m.Workload, Clients: m.Clients, First: tr.First(), Seed: m.Seed,
+			AskAll:    targetkind.Of(m).UserDeclared, // a wrong guess or declaration may have made a node of a helper
 			Writeback: system.Writeback(diskfault.Versioned(m.Writeback, m.DiskVersion)),
 			SyncTime:  m.SyncTime,
 			Corrupt:   slices.Contains(m.Nemesis, string(nemesis.Corrupt)),

@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -24,8 +25,9 @@ const Name = "external"
 
 // Place returns the world of systems whose nodes have addresses.
 func Place() run.Place {
+	w := worldkind.Running
 	return run.Place{
-		Name: Name, Title: "a running cluster", External: true, Launch: launch,
+		Name: w.Name, Title: w.Title, External: w.External, Launch: launch,
 		Timeout: 5 * time.Second, Interval: 3 * time.Second, TimeLimit: func([]string) time.Duration { return time.Minute },
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/system"
 )
@@ -113,7 +114,7 @@ func (d Declaration) Verify() error {
 // Describe returns phrases about the system of the run m, such as "3 nodes" and "SNAPSHOT_EVERY=10". It returns
 // nil unless m has settings, or is a real system's run whose syncs take time. Secrets are masked.
 func Describe(m store.Manifest) (phrases []string) {
-	slowSyncs := m.SyncTime > 0 && (m.System || m.Services != nil)
+	slowSyncs := m.SyncTime > 0 && (m.System || targetkind.Of(m).UserDeclared)
 	if len(m.Settings) == 0 && !slowSyncs {
 		return nil
 	}

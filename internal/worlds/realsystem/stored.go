@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -92,7 +93,7 @@ func Target(known targets.Catalogue, dir string, m store.Manifest) (targets.Targ
 		}
 		p.Dir, _ = filepath.Abs(p.Dir) // "" is the working directory
 	}
-	if m.Services != nil {
+	if !targetkind.Of(m).Catalogued {
 		return OfSystem(s), nil
 	}
 	t, err := known.Named(m.Target)
