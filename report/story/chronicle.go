@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/record"
 )
 
 const eventsMax = 24 // events in a lead-up
@@ -24,6 +25,8 @@ type event struct {
 	who       []string // a node for each time that it was done
 	what      string
 	vital     bool // it is part of the anomaly
+	took      role // the role that the nodes took, if that is the event
+	restart   bool // the nodes restarted
 }
 
 // add notes what the node of op i did.
@@ -32,8 +35,11 @@ func (t *chronicle) add(i int, format string, args ...any) {
 }
 
 func (t *chronicle) addBy(node string, i int, what string) {
-	t.events = append(t.events, event{i, i, []string{cmp.Or(node, "the system")}, clip(what, 200), t.proves(i)})
+	t.events = append(t.events, event{op: i, until: i, who: []string{cmp.Or(node, "the system")}, what: clip(what, 200), vital: t.proves(i)})
 }
+
+// latest returns the event that was noted last.
+func (t *chronicle) latest() *event { return &t.events[len(t.events)-1] }
 
 // addAnswers notes the clients' ops of the anomaly.
 func (t *chronicle) addAnswers() {
@@ -91,6 +97,7 @@ func (t *chronicle) addLeaders() {
 	}
 	for _, r := range leaders {
 		t.add(r.op, "became %s", r)
+		t.latest().took = r
 	}
 }
 
@@ -109,6 +116,7 @@ func (t *chronicle) addOutages() {
 		t.add(o.crash, "%s%s", t.crash(o), t.company(o, all, nodes))
 		if t.back(o.restart) {
 			t.add(o.restart, "restarted")
+			t.latest().restart = true
 		}
 	}
 }
@@ -206,14 +214,26 @@ func (t *chronicle) sentence(about string, remarks ...string) []Sentence {
 }
 
 func (t *chronicle) who(e event) string {
-	if role, ok := strings.CutPrefix(e.what, "became "); ok {
-		t.named[e.who[0]] = role
+	if e.took != (role{}) {
+		t.named[e.who[0]] = e.took
 		return list(sorted(e.who))
 	}
-	if e.what == "restarted" || strings.HasPrefix(e.what, "joined ") || strings.Contains(e.what, "vote") && t.recorded["leader"] { // roles are about to change
+	if t.precedesRole(e) {
 		return list(sorted(e.who))
 	}
 	return t.names(sorted(e.who), e.op)
+}
+
+// precedesRole reports whether the roles of the nodes are about to change at e, so that they are not worth naming.
+func (t *chronicle) precedesRole(e event) bool {
+	switch t.recordAt(e.op).(type) {
+	case record.ChainSnapshot:
+		return true
+	case record.RaftVote, record.RaftVoted:
+		return t.recorded["leader"]
+	}
+	campaigns := t.record(e.op) == histories.RoleRecord && t.field(e.op, "role") == "candidate"
+	return e.restart || campaigns && t.recorded["leader"]
 }
 
 func (t *chronicle) what(e event) string {

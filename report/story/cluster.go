@@ -22,11 +22,11 @@ type cluster struct {
 	roles    []role          // in the order of the history
 	outages  []outage        // in the order of the history
 	versions rollout.Versions
-	nemesis  []int             // ops of the nemesis
-	failed   []int             // clients' completions of the type fail
-	named    map[string]string // nodes that the explanation has mentioned, with the role that it gave them
-	recorded map[string]bool   // names of the nodes' records
-	aliases  []string          // ids that have a short name, in its order
+	nemesis  []int           // ops of the nemesis
+	failed   []int           // clients' completions of the type fail
+	named    map[string]role // nodes that the explanation has mentioned, with the role that it gave them
+	recorded map[string]bool // names of the nodes' records
+	aliases  []string        // ids that have a short name, in its order
 }
 
 // role is a change of a node's role. A crash changes it to none.
@@ -47,7 +47,7 @@ type outage struct {
 
 func newCluster(r Run) *cluster {
 	h := r.History
-	c := &cluster{Run: r, h: h, line: timeline.Of(h), versions: rollout.In(h), known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]string{}}
+	c := &cluster{Run: r, h: h, line: timeline.Of(h), versions: rollout.In(h), known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]role{}}
 	for _, crash := range c.line.Crashes {
 		c.outages = append(c.outages, outage{decode[histories.Crash](h.Value(crash.From)), crash.Node, crash.From, crash.To, false})
 		c.roles = append(c.roles, role{node: crash.Node, op: crash.From})
@@ -117,10 +117,18 @@ func (r role) leads() bool {
 }
 
 func (r role) String() string {
+	if title := r.title(); title != "" && r.seen {
+		return "last seen as " + title
+	}
+	return r.title()
+}
+
+// title returns the words for r, without saying that only a probe found it.
+func (r role) title() string {
 	name := clip(r.Role.Role, 50)
 	switch {
-	case name != "" && r.seen:
-		return "last seen as " + name
+	case r.seen:
+		return name
 	case name == "owner": // of some shards, perhaps not of the one in question
 		return "shard server"
 	case name == "configuration":
@@ -153,9 +161,11 @@ func (c *cluster) introduce(node string, r role, withService bool) string {
 			notes = appendSome(notes, clip(service, 40))
 		}
 	}
-	c.named[node] = cmp.Or(r.String(), before)
+	if c.named[node] = r; r.title() == "" {
+		c.named[node] = before
+	}
 	differs := func(o role) bool { return o.Role.Role != "" && o.Role.Role != r.Role.Role }
-	if r.String() != before && (r.leads() || slices.ContainsFunc(c.roles, differs)) {
+	if r.String() != before.String() && (r.leads() || slices.ContainsFunc(c.roles, differs)) {
 		notes = appendSome(notes, r.String())
 	}
 	if len(notes) == 0 {
@@ -172,10 +182,10 @@ func (c *cluster) actor(i int) string {
 	}
 	r := c.roleAt(n, i)
 	if asked := c.roleAt(n, c.begin(i)); asked.leads() && !r.leads() {
-		r = role{Role: histories.Role{Role: asked.String() + " when asked"}}
+		r = role{Role: histories.Role{Role: asked.title() + " when asked"}, seen: asked.seen}
 	}
-	if was, ok := strings.CutPrefix(c.named[n], "last seen as "); ok && r.seen && r.Role.Role == "" {
-		r = role{Role: histories.Role{Role: "no longer seen as " + was}}
+	if was := c.named[n]; was.seen && r.seen && r.Role.Role == "" {
+		r = role{Role: histories.Role{Role: "no longer seen as " + was.title()}}
 	}
 	return c.mention(n, r)
 }
@@ -199,7 +209,7 @@ func (s *scene) leader() string {
 		}
 		current[r.node] = r.Role
 	}
-	told := s.named[l.node] == l.String() && slices.Contains(s.nodes, l.node) && s.rival(l) == "" && (!changed || l.op < s.first)
+	told := s.named[l.node].String() == l.String() && slices.Contains(s.nodes, l.node) && s.rival(l) == "" && (!changed || l.op < s.first)
 	if l.node == "" || s.traced || len(s.ops) == 0 || told || slices.ContainsFunc(s.ops, func(i int) bool { return s.timed() && s.node(i) == l.node && s.between(i, l.op) == 0 }) {
 		return ""
 	}
