@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -311,7 +312,7 @@ func uncoveredFaults(m store.Manifest, all targets.Catalogue) (kinds []string) {
 	t.Faults = t.Offered()
 	for _, k := range m.Nemesis {
 		withKind := run.Place{Kinds: []nemesis.Kind{nemesis.Kind(k)}}
-		if err == nil && m.Services == nil && len(withKind.Promised(t, m)) == 0 {
+		if err == nil && targetkind.Of(m).Promises && len(withKind.Promised(t, m)) == 0 {
 			kinds = append(kinds, k)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	grounds "github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/results/tracker"
@@ -121,7 +122,7 @@ func (in Input) setting() string {
 // shrunk one does, and for one that the command replay does not repeat.
 func (in Input) shrinkCommand() string {
 	program, run, replays := strings.Cut(in.Command, " replay ")
-	if !replays || in.Manifest.World != "sim" || in.Manifest.Schedule {
+	if !replays || !worldkind.Named(in.Manifest.World).SeedDecides() || in.Manifest.Schedule {
 		return ""
 	}
 	return program + " shrink " + run

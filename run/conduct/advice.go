@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/runs/verdict"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -99,7 +100,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 		none := slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool {
 			return strings.HasPrefix(a.Kind, "few-operations") && noneSucceeded(a)
 		})
-		lostMajority := m.Services == nil && aimsAtMajority(m.Aim) && exceedsMinority(m)
+		lostMajority := targetkind.Of(m).KnownTolerance && aimsAtMajority(m.Aim) && exceedsMinority(m)
 		if none || lostMajority {
 			more.add(keepServing(m, overloaded)...)
 		}
@@ -147,7 +148,7 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 			more.say("the nodes' logs, which may show why they do not talk to each other")
 		case a.Kind == "fault-not-verified:upgrade":
 			more = slices.Insert(more, 0, tip{text: "the logs of the jobs and nodes, which may show why the first step of the upgrade failed"})
-		case a.Kind == "fault-not-verified:stop" && m.Services != nil:
+		case a.Kind == "fault-not-verified:stop" && targetkind.Of(m).UserDeclared:
 			more.say("init: true, stop_signal or stop_grace_period in the compose file, so that a node ends when it is asked to")
 		case family == "fault-not-verified" && !tr.Place.InProcess():
 			unseen = append(unseen, kind)
@@ -244,7 +245,7 @@ func exceedsMinority(m store.Manifest) bool {
 func keepServing(m store.Manifest, overloaded bool) []tip {
 	const spare = "--aim at nodes that the system can do without"
 	smaller := fmt.Sprintf("a smaller --budget (currently %s)", m.Budget)
-	ownSystem := m.Services != nil
+	ownSystem := !targetkind.Of(m).KnownTolerance
 	listsMany := strings.Contains(m.Aim, ",") && 2*(strings.Count(m.Aim, ",")+1) >= m.Nodes
 	mayNeedBudget := aimsAtMajority(m.Aim) || listsMany && exceedsMinority(m) // a smaller budget may forbid the aim
 	switch {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -25,7 +26,7 @@ func (o *Outcome) noteClaims(tr *run.Trial, h histories.History) {
 	if workload.Of("", r.Workload).BuiltinOnly && !tr.Workload.Builtin() {
 		r.Workload = ""
 	}
-	if m.Services == nil {
+	if targetkind.Of(m).Catalogued {
 		r.Target = tr.Target.Name
 		o.Exposed = r.Claims().Exposed
 		return

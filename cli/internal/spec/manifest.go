@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -33,7 +34,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	m.Target, m.World = t.Name, place.Name
 	m.Flags = t.Stored(s.Modes)
 	open := func(name string) bool { return !s.Given(name) }
-	if m.Services != nil {
+	if targetkind.Of(m).ListsNodes {
 		m.Nodes = len(m.Services)
 	} else if open("nodes") {
 		m.Nodes = 0
@@ -68,7 +69,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	m.Nemesis = names(kinds)
 	if !s.Given("budget") && s.Schedule == "" {
 		application := realsystem.Dependencies(s.declared.System) != nil
-		mayHaltSingle := m.Services != nil || t.System != nil && s.draws() || slices.Contains(kinds, nemesis.Upgrade)
+		mayHaltSingle := !targetkind.Of(m).KnownTolerance || t.System != nil && s.draws() || slices.Contains(kinds, nemesis.Upgrade)
 		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), mayHaltSingle, application)
 	}
 	if m.Aim != "" && onlyUpgrades(m) {

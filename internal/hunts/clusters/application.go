@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -34,7 +35,7 @@ var applicationLeads = []lead{
 
 // rolesBehind returns the roles behind the entry of a user's system, or nil if it is no application.
 func rolesBehind(t targets.Target, given store.Manifest) (roles []string) {
-	if given.Services == nil {
+	if !targetkind.Of(given).UserDeclared {
 		return nil
 	}
 	s := t.System(targets.Params{})
@@ -56,7 +57,7 @@ func BreaksConnections(t targets.Target, given store.Manifest) bool {
 // isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
 // A system may be a cluster if it has a leader, or a service with three nodes.
 func isPlainApplication(t targets.Target, given store.Manifest) bool {
-	return given.Services != nil && t.Primary == "" && realsystem.IsPlainApplication(t.System(targets.Params{}))
+	return targetkind.Of(given).UserDeclared && t.Primary == "" && realsystem.IsPlainApplication(t.System(targets.Params{}))
 }
 
 // candidateLeads returns the leads that suit the system, in the order of their first seeds. A cluster that

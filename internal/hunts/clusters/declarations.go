@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/nemesis"
@@ -129,7 +130,7 @@ func (p *Plan) declarations(s system.System) []declaration {
 // bestDeclaration returns the missing declaration that would serve the largest share of a hunt's seeds. Leads for which
 // futile is true do not count. It returns nil unless the system is the user's own, and the hunt chooses its own aims.
 func (p *Plan) bestDeclaration(futile func(lead) bool) (best *hunts.Declaration) {
-	if p.given.Services == nil || len(p.leads) == 0 || p.given.Aim != "" || p.given.Sequence != "" {
+	if !targetkind.Of(p.given).UserDeclared || len(p.leads) == 0 || p.given.Aim != "" || p.given.Sequence != "" {
 		return nil
 	}
 	most := 0

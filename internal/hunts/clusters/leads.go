@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/workloads/workload"
@@ -128,7 +129,7 @@ func (p *Plan) adapt(l lead) (lead, bool) {
 	}
 	if l.sequence != "" || p.given.Sequence != "" {
 		_, fixedLeader := p.target.Role(p.target.Primary)
-		fixedLeader = fixedLeader && p.given.Services == nil // a service may just be named so
+		fixedLeader = fixedLeader && !targetkind.Of(p.given).UserDeclared // a service may just be named so
 		futile := l.elects && fixedLeader && p.given.Sequence == ""
 		futile = futile || l.points && !p.ownsDisks() && p.given.Sequence == ""
 		return l, p.real && !futile && slices.Contains(sequence.Possible(p.cluster(), p.given), l.sequence)
@@ -159,7 +160,7 @@ func (p *Plan) cluster() nemesis.Cluster {
 func (p *Plan) clusterOf(m store.Manifest) nemesis.Cluster {
 	drawn := *p
 	drawn.given = m
-	if m.Settings != nil && m.Services != nil && p.variables.Target != nil {
+	if m.Settings != nil && !targetkind.Of(m).SettingsAreFlags && p.variables.Target != nil {
 		if t, err := p.variables.Target(m.Settings); err == nil { // the run has loaded it too
 			drawn.target = t
 		}

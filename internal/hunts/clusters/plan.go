@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/nemesis/ledger"
@@ -286,7 +287,7 @@ func (p *Plan) writebacks() []system.Writeback {
 	switch {
 	case p.target.Writebacks != nil:
 		return p.target.Writebacks
-	case p.given.Services != nil:
+	case !targetkind.Of(p.given).Promises:
 		return slices.DeleteFunc(slices.Clone(system.Writebacks), func(w system.Writeback) bool { return w == system.WritebackStrict })
 	}
 	return system.Writebacks

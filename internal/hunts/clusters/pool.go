@@ -20,10 +20,10 @@ import (
 	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/internal/base/proc"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/judge/symptom"
-	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/internal/runs/hunted"
 	"github.com/torture-harness/torture/internal/worlds/pinned"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -259,7 +259,7 @@ func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome) {
 
 // describe returns a line about the run of a seed, whose settings are m.
 func describe(res hunt.Seed, m store.Manifest) string {
-	if m.World == external.Name {
+	if worldkind.Named(m.World).External { // it has no faults
 		return fmt.Sprintf("seed %d, workload %s: %s", res.Seed, m.Workload, resultOf(res))
 	}
 	return fmt.Sprintf("seed %d, workload %s, %s: %s", res.Seed, m.Workload, describeFaults(m), resultOf(res))

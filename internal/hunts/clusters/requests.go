@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/targets"
@@ -39,7 +40,7 @@ func (p *Plan) givenWorkloadOf(seed uint64, r *rand.Rand) string {
 // mayDraw reports whether the run m may have a workload that the user has not named. A user's system gets
 // no such workload, since the choice of a workload states its guarantee.
 func (p *Plan) mayDraw(name string, m store.Manifest) bool {
-	open := p.given.Workload == "" && m.Bug == "" && m.Services == nil && m.Model == ""
+	open := p.given.Workload == "" && m.Bug == "" && targetkind.Of(m).Promises && m.Model == ""
 	return open && len(p.target.Guarantees(name, p.target.FlagsOf("", m.Flags), m.Nemesis)) > 0
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -41,12 +42,12 @@ func (p *Plan) withSystem(seed uint64, least, most int) *Plan {
 		return p
 	}
 	r, usual := source(seed, "system", 0), p.size()
-	if usual < replicated && p.given.Services != nil { // no combination is larger, so a search would load them all in vain
+	if usual < replicated && targetkind.Of(p.given).ListsNodes { // no combination is larger, so a search would load them all in vain
 		least = min(least, usual)
 	}
 	candidates, candidate := len(p.variables.Combinations), p.withCombination
 	fallback := p
-	if p.given.Services == nil {
+	if !targetkind.Of(p.given).ListsNodes {
 		fallback = p.withFlags(r)
 		candidates, candidate = drawsMax, fallback.withNodeCount
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/results/classify"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/internal/workloads/registers"
@@ -46,7 +47,7 @@ func originOf(h histories.History, dir string) *origin {
 	}
 	named := &origin{workload: m.Workload, model: m.Model, certain: true}
 	// A shipped target may give the name of a workload its own meaning.
-	usualMeaning := m.Services != nil || m.System && slices.Contains(possible, m.Workload)
+	usualMeaning := targetkind.Of(m).StandardWorkloads || m.System && slices.Contains(possible, m.Workload)
 	ofSessions := m.Workload == "register" && registers.OfSessions(m.Model) && err == nil && suitsKeyValue(h, w)
 	if ofSessions || usualMeaning && named.choice(h).Checker != "" {
 		return named

@@ -12,7 +12,9 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
@@ -36,7 +38,7 @@ func versions(m store.Manifest, declared system.System) (lines []string) {
 	for _, text := range images {
 		lines = append(lines, byService(nodes[text])+": "+text)
 	}
-	if m.World == "external" {
+	if worldkind.Named(m.World).External {
 		lines = append(lines, "The system was already running, so the test does not know its version.")
 	}
 	if own := cmp.Or(m.Revision, m.Build); own != "" {
@@ -88,14 +90,9 @@ func recipe(r system.Recipe) string {
 	return "Debian " + r.Suite + " with " + strings.Join(r.Packages, ", ") + " (versions not recorded)"
 }
 
-// worlds has the place of the nodes, by the name of a run's world.
-var worlds = map[string]string{
-	"docker": "in containers on one machine", "external": "that the test did not start", "sim": "in a simulator", "explore": "in a model checker",
-}
-
 // settings returns lines about the nodes of the run m.
 func settings(m store.Manifest) []string {
-	lines := []string{strings.TrimSpace(plural.Count(m.Nodes, "node") + " " + worlds[m.World])}
+	lines := []string{strings.TrimSpace(plural.Count(m.Nodes, "node") + " " + worldkind.Named(m.World).Where)}
 	add := func(has bool, format string, args ...any) {
 		if has {
 			lines = append(lines, fmt.Sprintf(format, args...))
@@ -105,7 +102,7 @@ func settings(m store.Manifest) []string {
 		return strings.Join(shell.Assignments(realsystem.Secrets(nil, nil).Variables(values)), ", ")
 	}
 	add(len(m.Flags) > 0, "Options of the system: %s", assignments(m.Flags))
-	add(len(m.Settings) > 0 && m.Services != nil, "Settings of the system: %s", assignments(m.Settings)) // those of a named target are among its flags
+	add(len(m.Settings) > 0 && !targetkind.Of(m).SettingsAreFlags, "Settings of the system: %s", assignments(m.Settings))
 	add(m.Bug != "", "A defect was planted on purpose: %s", m.Bug)
 	add(m.SyncTime > 0, "Each sync of a disk takes %v", m.SyncTime)
 	add(m.CPUs > 0, "Each node may use %g processors", m.CPUs)
@@ -149,7 +146,7 @@ func workload(m store.Manifest, declared system.System, h histories.History) (li
 // describeWorkload returns the meaning of each request of a user's system, and the guarantee that its workload expects.
 // It returns neither for a named target, which may give the names a meaning of its own.
 func describeWorkload(m store.Manifest, declared system.System) (docs map[string]string, guarantee string) {
-	if m.Services == nil {
+	if !targetkind.Of(m).StandardWorkloads {
 		return nil, ""
 	}
 	t, docs := targets.OfSystem(declared), map[string]string{}

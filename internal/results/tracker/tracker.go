@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report/story"
@@ -142,7 +143,9 @@ func (r Report) writeFrequency(d *document) {
 }
 
 // isDeterministic reports whether each repetition of the run m has the same history.
-func isDeterministic(m store.Manifest) bool { return m.World == "sim" || m.Explored != nil }
+func isDeterministic(m store.Manifest) bool {
+	return worldkind.Named(m.World).Repeatable || m.Explored != nil
+}
 
 // faultKinds returns the kinds of the faults that began before the anomaly's last op, in the order of their first use.
 func (r Report) faultKinds() (kinds []string) {

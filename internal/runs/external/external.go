@@ -20,9 +20,6 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// Name is the name of the world in run.json.
-const Name = "external"
-
 // Place returns the world of systems whose nodes have addresses.
 func Place() run.Place {
 	w := worldkind.Running
