@@ -314,7 +314,7 @@ func testColours(t *testing.T, b *browser.Browser) {
 	for _, theme := range []string{"light", "dark"} {
 		b.Screen(1280, 800, theme)
 		open(t, b, stored(t, Input{}))
-		for prefix, count := range map[string]int{"k": kindColours, "r": roleColours} {
+		for prefix, count := range map[string]int{"k": len(colouredKinds), "r": roleColours} {
 			seen := map[string]bool{"": true}
 			for i := range count {
 				c := browser.Eval[string](b, `colour("%s%d")`, prefix, i)

@@ -1,39 +1,36 @@
 package report
 
 import (
+	"bytes"
+	"fmt"
 	"hash/fnv"
 	"slices"
 
-	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
-// kindColours is the number of colours for kinds of faults, --k0 and so on in page.css.
-const kindColours = 21
+// colouredKinds are the kinds of faults in the order of their colours, --k0 and so on.
+var colouredKinds = faultkind.All()
 
-// fixedKinds are the kinds of faults that have the first colours, in that order.
-var fixedKinds = []string{
-	"partition", "kill", "power", "pause", "stop", "clock", "disk", "corrupt", "loss",
-	"delay", "duplicate", "reorder", "bandwidth", "client", "membership", "maintenance", "asynchrony",
-}
-
-// colouredKinds are fixedKinds, followed by the other kinds of package nemesis.
-var colouredKinds = func() []string {
-	kinds := slices.Clone(fixedKinds)
-	for _, k := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
-		if !slices.Contains(kinds, string(k)) {
-			kinds = append(kinds, string(k))
-		}
-	}
-	return kinds
-}()
+// borrowedColours is the number of colours that unknown kinds share. It is fixed, so that a new kind changes no other colour.
+const borrowedColours = 17
 
 // kindColour returns the number of the colour that a kind of fault has in every page.
 func kindColour(kind string) int {
-	if i := slices.Index(colouredKinds, kind); i >= 0 {
-		return i % kindColours
+	if i := slices.IndexFunc(colouredKinds, func(t faultkind.Traits) bool { return t.Name == kind }); i >= 0 {
+		return i
 	}
-	return hashed(kind, len(fixedKinds))
+	return hashed(kind, borrowedColours)
 }
+
+// styles is the style sheet of every page: page.css, with a variable and a class for the colour of each kind of fault.
+var styles = func() []byte {
+	var rules []byte
+	for i, t := range colouredKinds {
+		rules = fmt.Appendf(rules, ":root { --k%d: %s; } .k%[1]d { --c: var(--k%[1]d); }\n", i, t.Colour)
+	}
+	return bytes.Replace(asset("page.css"), []byte("/* colours of faults */\n"), rules, 1)
+}()
 
 // roleColours is the number of colours for roles, --r0 and so on in page.css.
 const roleColours = 7

@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/json"
+	"fmt"
 	"html"
 	"os"
 	"path/filepath"
@@ -194,11 +195,14 @@ func TestRecoveryCountsOnlyLaterCalls(t *testing.T) {
 }
 
 func TestEachKindHasAColour(t *testing.T) {
-	owners := map[int]nemesis.Kind{}
+	owners := map[string]nemesis.Kind{}
 	for _, k := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
-		colour := kindColour(string(k))
+		colour := colouredKinds[kindColour(string(k))].Colour
+		if rule := fmt.Sprintf("--k%d: %s;", kindColour(string(k)), colour); !strings.Contains(string(styles), rule) {
+			t.Errorf("the style sheet lacks %s for %s", rule, k)
+		}
 		if other, taken := owners[colour]; taken {
-			t.Errorf("%s has the colour of %s: add one to page.css, and raise kindColours", k, other)
+			t.Errorf("%s has the colour of %s: change its row in package faultkind", k, other)
 		}
 		owners[colour] = k
 	}

@@ -43,7 +43,7 @@ var script = slices.Concat([]byte(tracker.Script), asset("ui/data.js"), asset("u
 
 // policy is the page's content security policy. It allows only the page's own script and
 // styles, and loads nothing. So text from the system under test cannot run as a script.
-var policy = fmt.Sprintf("default-src 'none'; script-src '%s'; style-src '%s'; style-src-attr 'unsafe-inline'; base-uri 'none'; form-action 'none'", digestOf(script), digest("page.css"))
+var policy = fmt.Sprintf("default-src 'none'; script-src '%s'; style-src '%s'; style-src-attr 'unsafe-inline'; base-uri 'none'; form-action 'none'", digestOf(script), digestOf(styles))
 
 // digest returns the hash of an asset, as a content security policy identifies it.
 func digest(name string) string { return digestOf(asset(name)) }
@@ -186,7 +186,7 @@ func newView(in Input) view {
 		Faults: fs, MoreFaults: len(every) - len(fs), Counts: operations(h, cs), Reasons: reasons(h, cs, 12),
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir, secrets), Parts: parts(in.Result), Why: services.AnnotateAll(otherReasons(in.Result)), Unproven: unproven(in.Result),
-		Policy: policy, CSS: template.CSS(asset("page.css")), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
+		Policy: policy, CSS: template.CSS(styles), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
 	}
 	for _, model := range models(in.History) {
 		v.Facts = append(v.Facts, [2]string{"fault model", model})

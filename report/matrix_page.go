@@ -74,8 +74,8 @@ type gridLine struct {
 // how the user starts torture.
 func MatrixHTML(w io.Writer, m *compare.Matrix, path, program string) error {
 	v := matrixView{
-		Matrix: m, CSS: template.CSS(asset("page.css")), Own: template.CSS(asset("matrix.css")), Corners: corners(m),
-		Policy: fmt.Sprintf("default-src 'none'; style-src '%s' '%s'; base-uri 'none'; form-action 'none'", digest("page.css"), digest("matrix.css")),
+		Matrix: m, CSS: template.CSS(styles), Own: template.CSS(asset("matrix.css")), Corners: corners(m),
+		Policy: fmt.Sprintf("default-src 'none'; style-src '%s' '%s'; base-uri 'none'; form-action 'none'", digestOf(styles), digest("matrix.css")),
 	}
 	ops, runs := 0, 0
 	for i, r := range m.Rows {

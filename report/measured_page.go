@@ -34,8 +34,8 @@ func MeasuredHTML(w io.Writer, all []targets.Measured) error {
 		CSS           template.CSS
 		Measures      []measuredView
 	}{
-		Policy: fmt.Sprintf("default-src 'none'; style-src '%s'; base-uri 'none'; form-action 'none'", digest("page.css")),
-		About:  measuredAbout, CSS: template.CSS(asset("page.css")),
+		Policy: fmt.Sprintf("default-src 'none'; style-src '%s'; base-uri 'none'; form-action 'none'", digestOf(styles)),
+		About:  measuredAbout, CSS: template.CSS(styles),
 	}
 	for _, m := range all {
 		v := measuredView{Measured: m, Class: "unknown", Conclusion: conclusion(m)}

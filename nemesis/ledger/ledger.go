@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -135,7 +136,7 @@ func Except(faults []nemesis.Fault, id string) []nemesis.Fault {
 }
 
 // Ending lists the kinds of faults that end the processes of their victims.
-var Ending = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power, nemesis.Corrupt, nemesis.Upgrade}
+var Ending = faultkind.Those(faultkind.Ends[nemesis.Kind])
 
 // TakesDown reports whether faults of kind k end the processes of their victims.
 func TakesDown(k nemesis.Kind) bool { return slices.Contains(Ending, k) }

@@ -11,34 +11,6 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// connectionEffect returns a clause about f, a fault of connections, with the roles at op i.
-func (s *scene) connectionEffect(f nemesis.Fault, i int) string {
-	var which string
-	switch {
-	case len(f.Targets) > 1 && len(f.Targets) == len(s.Services):
-		which = "connections of all nodes"
-	case f.Links() == nil:
-		which = "connections of " + s.names(f.Targets, i)
-	default:
-		which = "connections " + s.linksOf(f, i)
-	}
-	share := "all"
-	if p := f.Params.Probability; p > 0 && p < 1 {
-		share = fmt.Sprintf("%.3g %% of the", 100*p)
-	}
-	switch {
-	case f.Kind == nemesis.Blackhole:
-		return "the open " + which + " were silently dead"
-	case f.Kind == nemesis.Reset && share == "all":
-		return which + " were reset at every message"
-	case f.Kind == nemesis.Reset:
-		return fmt.Sprintf("%s were reset at %s messages", which, share)
-	case f.Params.Shape == nemesis.Silent:
-		return fmt.Sprintf("%s lost %s replies, and then stayed silent", which, share)
-	}
-	return fmt.Sprintf("%s lost %s replies, and were then reset", which, share)
-}
-
 // brokenMax is the number of links that an explanation names for one fault of connections.
 const brokenMax = 3
 

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -61,48 +63,76 @@ func (s *scene) subject(nodes []string, i int, verb string) string {
 	return s.names(nodes, i) + " " + verb
 }
 
+// placeholder matches the words in braces of faultkind.Traits.Effect.
+var placeholder = regexp.MustCompile(`\{[^{}]*\}`)
+
 // effect returns a clause about what f does, with the roles at op i.
 func (s *scene) effect(f nemesis.Fault, i int) string {
+	clause := faultkind.Of(f.Kind).Effect
+	if clause == "" {
+		return s.subject(f.Targets, i, "was under a "+clip(string(f.Kind), 30)+" fault")
+	}
+	return placeholder.ReplaceAllStringFunc(clause, func(words string) string { return s.fill(words, f, i) })
+}
+
+// fill returns the text that stands for a placeholder in the clause about f. Unknown words stay as they are.
+func (s *scene) fill(words string, f nemesis.Fault, i int) string {
 	p := f.Params
-	messages := func(direction string) string {
-		if f.Links() != nil {
-			return "messages " + s.linksOf(f, i)
+	switch words {
+	case "{victims}":
+		return s.names(f.Targets, i)
+	case "{victims were}":
+		return strings.TrimSuffix(s.subject(f.Targets, i, "was "), " ")
+	case "{to victims}":
+		return s.extent(f, i, "to")
+	case "{from victims}":
+		return s.extent(f, i, "from")
+	case "{connections}":
+		if len(f.Targets) > 1 && len(f.Targets) == len(s.Services) {
+			return "connections of all nodes"
 		}
-		return "messages " + direction + " " + s.names(f.Targets, i)
-	}
-	switch f.Kind {
-	case nemesis.Partition:
+		return "connections " + s.extent(f, i, "of")
+	case "{probability}":
+		return fmt.Sprintf("%.3g %%", 100*p.Probability)
+	case "{some}":
+		return share(p, "", "all")
+	case "{some messages}":
+		return share(p, " messages", "every message")
+	case "{delay}":
+		return brief(time.Duration(p.Delay))
+	case "{rate}":
+		return fmt.Sprint(p.Rate)
+	case "{operation}":
+		return strings.TrimSuffix(clip(p.F, 30)+" "+strings.Trim(value(p.Value), `"`), " null")
+	case "{were then reset}":
+		if p.Shape == nemesis.Silent {
+			return "then stayed silent"
+		}
+		return "were then reset"
+	case "{was skewed}":
+		return skew(p)
+	case "{cuts}":
 		return s.partition(f, i)
-	case nemesis.Pause:
-		return s.subject(f.Targets, i, "was paused")
-	case nemesis.Kill, nemesis.Stop, nemesis.Power:
-		return s.subject(f.Targets, i, "was down ("+string(f.Kind)+")")
-	case nemesis.Disk:
+	case "{the disk failed}":
 		return s.diskEffect(f, i)
-	case nemesis.Reset, nemesis.ReplyLoss, nemesis.Blackhole:
-		return s.connectionEffect(f, i)
-	case nemesis.Client:
-		return s.subject(f.Targets, i, "was cut off from clients")
-	case nemesis.Membership:
-		return s.subject(f.Targets, i, "was removed from the cluster")
-	case nemesis.Clock:
-		return "the clock of " + s.names(f.Targets, i) + " " + skew(p)
-	case nemesis.Loss:
-		return fmt.Sprintf("%s were dropped with a chance of %.3g %%", messages("to"), 100*p.Probability)
-	case nemesis.Duplicate:
-		return fmt.Sprintf("%s were duplicated with a chance of %.3g %%", messages("to"), 100*p.Probability)
-	case nemesis.Reorder:
-		return messages("to") + " could overtake each other"
-	case nemesis.Delay:
-		return messages("to") + " were delayed by about " + brief(time.Duration(p.Delay))
-	case nemesis.Bandwidth:
-		return fmt.Sprintf("%s were limited to %d bytes/s", messages("from"), p.Rate)
-	case nemesis.Asynchrony:
-		return "messages could be lost, late or repeated"
-	case nemesis.Maintenance:
-		return "an administrator requested the operation “" + strings.TrimSuffix(clip(p.F, 30)+" "+strings.Trim(value(p.Value), `"`), " null") + "”"
 	}
-	return s.subject(f.Targets, i, "was under a "+clip(string(f.Kind), 30)+" fault")
+	return words
+}
+
+// extent returns the links to which f is restricted, or else its targets after the preposition.
+func (s *scene) extent(f nemesis.Fault, i int, preposition string) string {
+	if f.Links() != nil {
+		return s.linksOf(f, i)
+	}
+	return preposition + " " + s.names(f.Targets, i)
+}
+
+// share returns a phrase such as "5 % of the", followed by noun. It returns whole if the fault spares nothing.
+func share(p nemesis.Params, noun, whole string) string {
+	if p.Probability > 0 && p.Probability < 1 {
+		return fmt.Sprintf("%.3g %% of the%s", 100*p.Probability, noun)
+	}
+	return whole
 }
 
 // linksOf returns the links to which f is restricted, as "from n1 to n2" or "between n1 and n2".

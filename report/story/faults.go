@@ -185,10 +185,7 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 }
 
 // crashVerbs has the verb for each kind of crash; "was" becomes "were" for several nodes.
-var crashVerbs = map[string]string{
-	"kill":                    "was killed",
-	"stop":                    "was shut down",
-	"power":                   "lost power (and any unsynced writes)",
+var crashVerbs = withVerbsOfFaults(map[string]string{
 	histories.CrashPanic:      "panicked",
 	histories.CrashOOM:        "ran out of memory",
 	histories.CrashExternal:   "was ended from outside the run",
@@ -196,6 +193,16 @@ var crashVerbs = map[string]string{
 	diskfault.Exit:            "exited because of the faulty disk",
 	diskfault.Repair:          "was killed for the repair of the disk",
 	histories.CrashRemoved:    "ended after its removal from the cluster",
+})
+
+// withVerbsOfFaults adds the verb of each kind of fault that has one to verbs, and returns that map.
+func withVerbsOfFaults(verbs map[string]string) map[string]string {
+	for _, t := range faultkind.All() {
+		if t.Verb != "" {
+			verbs[t.Name] = t.Verb
+		}
+	}
+	return verbs
 }
 
 // crashes returns the outages of nodes, except a crash that is the anomaly itself.

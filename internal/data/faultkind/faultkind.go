@@ -1,19 +1,28 @@
-// Package faultkind says what each kind of fault does to its victims. Schedules, worlds, checkers and
-// reports ask it, so that none of them needs a list of kinds. It is apart from package nemesis, since
+// Package faultkind says what each kind of fault does to its victims, and how reports tell it. Schedules, worlds,
+// checkers and reports ask it, so that none of them needs a list of kinds. It is apart from package nemesis, since
 // checkers must not depend on the code that draws faults.
 package faultkind
 
-// Traits are the effects of a kind of fault. They are the same in the simulator and in containers.
+import "slices"
+
+// Traits are the effects and the words of a kind of fault. They are the same in the simulator and in containers.
 type Traits struct {
+	// Name is the kind, as it appears in flags, schedules and histories.
+	Name string
+
 	// Halts means that the fault takes its victims out of service.
 	Halts bool
 	// Ends means that the victims' processes end, and restart at the cure.
 	Ends bool
 	// Graceful means that the victims get their stop signal, and time to end by themselves.
 	Graceful bool
+	// Crashes means that the victims' processes can end at any instruction, so that the fault can fall at a crash point.
+	Crashes bool
+	// DropsUnsynced means that the victims lose the writes that they have not synced. A real system then needs torture's disks.
+	DropsUnsynced bool
 	// Links means that the fault acts on messages between nodes.
 	Links bool
-	// Cuts means that no message passes the affected links.
+	// Cuts means that no message passes the affected links, which the parameter drop lists.
 	Cuts bool
 	// Degrades means that the affected links stay connected, but may be too poor for any progress.
 	Degrades bool
@@ -32,38 +41,42 @@ type Traits struct {
 	Damages bool
 	// Lasts means that the fault changes its victims for good, so that operations after its cure still test it.
 	Lasts bool
+	// Steps means that the faults of the kind are the steps of one procedure, which spans the run and chooses its own victims.
+	Steps bool
 	// RealOnly means that only real systems in containers can be given the fault, and only by name.
 	RealOnly bool
+	// PromisedWith is a kind that asks no less of a system. A guarantee under that kind also holds under this one.
+	PromisedWith string
 
 	// Help is the kind's line in torture help faults.
 	Help string
+	// Noun names the fault in the title of a bug report, as in "lost writes after a kill".
+	Noun string
+	// Note tells the reader of a bug report how containers get the fault. It is empty if Effect says enough.
+	Note string
+	// Effect is the clause with which an explanation tells the fault. Its words in braces stand for victims and parameters,
+	// and report/story/effects.go lists them. Without Effect, an explanation names only the victims and the kind.
+	Effect string
+	// Verb tells the end of a process whose record of a crash has this kind. "was" becomes "were" for several nodes.
+	Verb string
+	// Colour is the kind's colour in reports, for CSS. It needs a contrast of 3 to the light and to the dark theme.
+	Colour string
 }
 
-var table = map[string]Traits{
-	"partition":   {Links: true, Cuts: true, Help: "messages between nodes are cut"},
-	"loss":        {Links: true, Degrades: true, Help: "messages to the node are lost"},
-	"delay":       {Links: true, Degrades: true, Help: "messages to the node take longer"},
-	"bandwidth":   {Links: true, Degrades: true, Help: "messages from the node pass at a limited rate"},
-	"duplicate":   {Links: true, Help: "messages to the node arrive twice"},
-	"reorder":     {Links: true, Help: "later messages overtake some messages to the node"},
-	"client":      {Clients: true, Help: "the node is cut off from clients only"},
-	"kill":        {Halts: true, Ends: true, Help: "the process crashes by SIGKILL, and restarts later; the page cache survives"},
-	"stop":        {Halts: true, Ends: true, Graceful: true, Help: "the process is asked to end, may finish its step, and restarts later"},
-	"power":       {Halts: true, Ends: true, Help: "a power loss: the node is killed, and loses all unsynced writes"},
-	"pause":       {Halts: true, Help: "the process is suspended, and keeps its memory"},
-	"clock":       {Skews: true, Help: "the node's clocks jump, strobe or drift; in a real system the time of day jumps"},
-	"membership":  {Halts: true, Admin: true, Help: "the node leaves the group, and joins it again"},
-	"maintenance": {Admin: true, Help: "an administrator requests an operation, such as a leadership transfer or a shard split"},
-	"disk":        {Halts: true, Files: true, RealOnly: true, Help: "syncs are slow or stall, writes or syncs fail, or the disk is full"},
-	"corrupt":     {Halts: true, Ends: true, Files: true, Damages: true, Lasts: true, RealOnly: true, Help: "the node is killed, and one of its files is damaged; always in the same minority"},
-	"reset":       {Connections: true, RealOnly: true, Help: "some messages reset their TCP connection instead of arriving"},
-	"reply-loss":  {Connections: true, RealOnly: true, Help: "some requests arrive, but their replies are lost"},
-	"blackhole":   {Connections: true, RealOnly: true, Help: "open TCP connections are silently dead, while new ones work"},
-	"upgrade":     {Halts: true, Ends: true, Graceful: true, Lasts: true, RealOnly: true, Help: "one node after the other is shut down, and starts in its next version"},
-}
+// byName has the rows of table.
+var byName = func() map[string]Traits {
+	rows := map[string]Traits{}
+	for _, t := range table {
+		rows[t.Name] = t
+	}
+	return rows
+}()
 
 // Of returns the traits of a kind. An unknown kind, as in the history of another tool, has none.
-func Of[K ~string](kind K) Traits { return table[string(kind)] }
+func Of[K ~string](kind K) Traits { return byName[string(kind)] }
+
+// All returns the traits of each kind, in the order of the table.
+func All() []Traits { return slices.Clone(table) }
 
 // Disables reports whether the fault can keep nodes from answering, and so counts against the node budget.
 func (t Traits) Disables() bool { return t.Halts || t.Cuts }

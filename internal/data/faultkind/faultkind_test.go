@@ -12,21 +12,27 @@ import (
 func TestEachKindHasTraits(t *testing.T) {
 	kinds := slices.Concat(nemesis.Kinds, nemesis.RealKinds)
 	for _, kind := range kinds {
-		traits, listed := faultkind.Table[string(kind)]
-		if !listed {
-			t.Errorf("the table in faultkind.go lacks %s", kind)
+		traits := faultkind.Of(kind)
+		if traits.Name == "" {
+			t.Errorf("table.go lacks %s", kind)
 		}
-		if traits.Help == "" {
-			t.Errorf("the row of %s lacks Help", kind)
+		if traits.Help == "" || traits.Noun == "" || traits.Colour == "" {
+			t.Errorf("the row of %s lacks Help, Noun or Colour", kind)
 		}
 		if traits.Files && !traits.RealOnly {
 			t.Errorf("%s acts on files, so it needs the trait RealOnly", kind)
 		}
+		if traits.Ends && !traits.Halts || (traits.Crashes || traits.Graceful) && !traits.Ends {
+			t.Errorf("the row of %s: Crashes and Graceful need Ends, which needs Halts", kind)
+		}
 		if traits.Ends != slices.Contains(ledger.Ending, kind) {
 			t.Errorf("the trait Ends of %s disagrees with ledger.Ending", kind)
 		}
+		if with := traits.PromisedWith; with != "" && faultkind.Of(with).Name == "" {
+			t.Errorf("%s is promised with %s, which is no kind", kind, with)
+		}
 	}
-	if len(faultkind.Table) != len(kinds) {
-		t.Errorf("%d kinds have traits, but nemesis has %v", len(faultkind.Table), kinds)
+	if kinds = append(kinds, nemesis.Asynchrony); len(faultkind.All()) != len(kinds) {
+		t.Errorf("%d kinds have traits, but nemesis has %v", len(faultkind.All()), kinds)
 	}
 }

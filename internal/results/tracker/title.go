@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -28,7 +29,7 @@ func (r Report) title(faults []string) string {
 	}
 	var nouns []string
 	for _, kind := range faults {
-		nouns = append(nouns, cmp.Or(faultWords[kind].noun, "a fault of the kind "+kind))
+		nouns = append(nouns, cmp.Or(faultkind.Of(kind).Noun, "a fault of the kind "+kind))
 	}
 	return title + " after " + plural.List(nouns, "and")
 }

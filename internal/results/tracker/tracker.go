@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/judge/fact"
@@ -168,7 +169,7 @@ func (r Report) writeSchedule(d *document, kinds []string) {
 	d.section("Faults and crashes until then")
 	var notes []string
 	for _, kind := range kinds {
-		if note := faultWords[kind].note; note != "" && !isDeterministic(r.Manifest) {
+		if note := faultkind.Of(kind).Note; note != "" && !isDeterministic(r.Manifest) {
 			notes = append(notes, note)
 		}
 	}

@@ -168,8 +168,8 @@ func TestVersions(t *testing.T) {
 
 func TestEachKindOfFaultHasANoun(t *testing.T) {
 	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {
-		if faultWords[string(kind)].noun == "" {
-			t.Errorf("faultWords in title.go lacks %s: %s", kind, faultkind.Of(kind).Help)
+		if faultkind.Of(kind).Noun == "" {
+			t.Errorf("the table of package faultkind lacks a noun for %s: %s", kind, faultkind.Of(kind).Help)
 		}
 	}
 }

@@ -1,3 +1,0 @@
-package faultkind
-
-var Table = table
