@@ -6,6 +6,7 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 // A brief restart lasts at most Cluster.BriefRestart. It does not count against the
@@ -24,9 +25,6 @@ const (
 	bridgeWord = "bridging"
 )
 
-// briefKinds are the kinds of faults that restart their victims.
-var briefKinds = []Kind{Kill, Stop, Power}
-
 // briefTerms returns the aims from which brief restarts of kind k draw their victims: the
 // user's aim, or else a default mix.
 func (a Aim) briefTerms(k Kind) []term {
@@ -44,7 +42,7 @@ func (s *schedule) briefRestart(ctx gen.Context, i int, sc clusterState) (f Faul
 	l := s.states[i]
 	group, place := l.n/briefEvery, l.n%briefEvery
 	switch {
-	case !slices.Contains(briefKinds, l.kind), s.longestBrief(Fault{Kind: l.kind}) == 0:
+	case !faultkind.Restarts(l.kind), s.longestBrief(Fault{Kind: l.kind}) == 0:
 		return f, false
 	case s.trigger(l.kind) != nil: // its victims would not meet their events together
 		return f, false
@@ -90,7 +88,7 @@ func (s *schedule) briefDuration(r *rand.Rand, f Fault) time.Duration {
 // bridging returns the nodes that hear two others which do not hear each other, because of
 // the partitions in force.
 func (s clusterState) bridging() (nodes []string) {
-	cuts := slices.DeleteFunc(slices.Clone(s.inForce), func(f Fault) bool { return f.Kind != Partition })
+	cuts := slices.DeleteFunc(slices.Clone(s.inForce), func(f Fault) bool { return !faultkind.Cuts(f.Kind) })
 	lost := unable(s.Nodes, cuts)
 	for i, n := range s.Nodes {
 		heard := func(j int) bool { return j != i && !lost[i][j] }

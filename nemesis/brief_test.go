@@ -137,3 +137,6 @@ func TestBriefRestartsKeepToStrictLimits(t *testing.T) {
 		t.Error("a budget of none allows kills")
 	}
 }
+
+// briefKinds are the kinds of faults that have brief restarts.
+var briefKinds = []Kind{Kill, Stop, Power}

@@ -149,6 +149,11 @@ func (b Budget) Allows(c Cluster, faults ...Fault) bool {
 	})
 }
 
+// protects reports whether b never lets the node of c be out of service.
+func (b Budget) protects(c Cluster, node string) bool {
+	return !b.Allows(c, Fault{Kind: Kill, Targets: []string{node}})
+}
+
 // allowsBrief reports whether all the faults may be in force at once in cluster c, if the
 // last one is a brief restart. Limits for roles still hold, and so does a limit of no
 // node at all.

@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/corruption"
 )
 
@@ -27,6 +27,8 @@ var corruptTraits = traits{
 	params:   []string{"bit", "byte", "file", "length", "shape", "source"},
 	aims:     []string{"one", "primaries"},
 	validate: Params.checkCorrupt,
+	vary:     func(p Params, d draws) Params { p.Shape = corruptShape(d); return p },
+	brevity:  corruptBrevity,
 }
 
 func (p Params) checkCorrupt() (all []string) {
@@ -64,17 +66,17 @@ func (p Params) checkCorrupt() (all []string) {
 	return all
 }
 
-// corruptShape returns the shape of the current corruption of the state with index i. Once each shape has
+// corruptShape returns the shape of the next corruption. Once each shape has
 // had a turn, a flip comes before each further turn. Even a parser without checksums rejects most other damage.
-func (s *schedule) corruptShape(ctx gen.Context, i int) string {
-	turn := int(s.states[i].n)
+func corruptShape(d draws) string {
+	turn := int(d.n)
 	if later := turn - len(corruptShapes); later >= 0 {
 		if later%2 == 0 {
 			return corruption.Flip
 		}
 		turn = later / 2
 	}
-	first := s.rand(ctx, i, 0, drawShape).IntN(len(corruptShapes))
+	first := d.rand(0, drawShape).IntN(len(corruptShapes))
 	return corruptShapes[(first+turn)%len(corruptShapes)]
 }
 
@@ -122,15 +124,15 @@ func (p Plan) checkCorruptible() error {
 		"Add nodes, or pass --budget all to damage one node although its data may have no other copy", groups)
 }
 
-// withDamage returns c with the nodes that corruptions have struck, and with those that stay down.
-func (s *schedule) withDamage(ctx gen.Context, c clusterState) clusterState {
+// withDamage returns c with the damaged nodes, and with those of players that stay down because of their damage.
+func (c clusterState) withDamage(damaged []string, players []histories.Player) clusterState {
 	var down []string
-	for _, p := range ctx.Roles() {
+	for _, p := range players {
 		if p.Damaged && p.Failed {
 			down = append(down, p.Node)
 		}
 	}
-	if c.damaged = s.damaged; down != nil {
+	if c.damaged = damaged; down != nil {
 		c.lasting = []Fault{{Kind: Corrupt, Targets: down}}
 		c.inForce, c.counted = append(c.inForce, c.lasting...), append(c.counted, c.lasting...)
 	}

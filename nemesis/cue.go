@@ -7,6 +7,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 // A kind with the trigger leader or log injects its faults when the world records that event. Such
@@ -26,8 +27,8 @@ const (
 	provocationMax = 2
 )
 
-// provoking are the kinds whose faults depose a leader, and can be ended at any time.
-var provoking = []Kind{Partition, Kill, Stop, Power, Pause}
+// provoking reports whether faults of kind k depose a leader, and can be ended at any time.
+func (k Kind) provoking() bool { return k.keepsState() || faultkind.Restarts(k) }
 
 // A cue is an event on which a fault is to fall. The zero cue stands for none.
 type cue struct {
@@ -50,6 +51,14 @@ const (
 	byEvent
 	provocation
 )
+
+// trigger returns the trigger of kind k, or nil if its faults fall at drawn times.
+func (s *schedule) trigger(k Kind) *Trigger {
+	if t, ok := s.rules.triggers[k]; ok {
+		return new(t)
+	}
+	return nil
+}
 
 // recorded reports whether the events of t are records of the history. t may be nil.
 func (t *Trigger) recorded() bool { return t != nil && !t.AtVictim() }
@@ -104,7 +113,7 @@ func (s *schedule) makeRoom(ctx gen.Context, i int) *schedule {
 	}
 	elected := s.trigger(s.states[i].kind).On == OnLeader
 	for j, o := range s.states {
-		deposing := elected && o.cause == byTime && !o.mild && slices.Contains(provoking, o.kind)
+		deposing := elected && o.cause == byTime && !o.mild && o.kind.provoking()
 		if o.Open && (deposing || o.cause == provocation) {
 			s = s.cutShort(j)
 		}
@@ -131,7 +140,7 @@ func (s *schedule) onCue(ctx gen.Context, i int) (Fault, outcome) {
 		terms = s.rules.terms[i]
 	}
 	keepsDown := func(o kindState) bool {
-		recovers := o.Healing() && slices.Contains(provoking, o.kind)
+		recovers := o.Healing() && o.kind.provoking()
 		return o.Open && o.kind.halting() && !recovers && slices.Contains(o.fault.Targets, c.node)
 	}
 	if !slices.ContainsFunc(s.states, keepsDown) {
@@ -198,7 +207,7 @@ func (s *schedule) fallbackTime(ctx gen.Context, i int) (at histories.Time, ok b
 	switch t := s.trigger(l.kind); {
 	case !t.recorded(), s.overtime == inOvertime:
 		return l.due, true
-	case !slices.Contains(provoking, l.kind):
+	case !l.kind.provoking():
 		return 0, false
 	case s.lacksOps(ctx, i):
 		return l.due, true

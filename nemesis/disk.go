@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/diskfault"
 )
 
@@ -15,7 +13,10 @@ import (
 // sees each shape.
 const diskBrevity = 2
 
-var diskTraits = traits{params: []string{"delay", "file", "once", "shape"}, validate: Params.checkDisk}
+var diskTraits = traits{
+	params: []string{"delay", "file", "once", "shape"}, validate: Params.checkDisk,
+	vary: diskParams, brevity: diskBrevity, overlap: &powerLossInSync,
+}
 
 // A LostName is a change of a directory that a power loss has undone, because the directory was not synced.
 type LostName struct {
@@ -51,16 +52,16 @@ func (p Params) checkDisk() (all []string) {
 	return all
 }
 
-// diskParams draws the parameters of the current fault of the state with index i, whose kind is disk.
+// diskParams draws the parameters of the next fault of a disk.
 // Each shape occurs once before any occurs again. Failed syncs come first, since programs mishandle them
 // most, and a run may have time for only two or three faults.
 // A third of the faults that fail writes or syncs do so only once.
-func (s *schedule) diskParams(ctx gen.Context, i int) Params {
-	n, count := s.states[i].n, uint64(len(diskfault.Shapes))
+func diskParams(_ Params, d draws) Params {
+	n, count := d.n, uint64(len(diskfault.Shapes))
 	first := []string{diskfault.FailSync}
-	order := append(first, shuffled(s.rand(ctx, i, n-n%count, drawShape), without(diskfault.Shapes, first))...)
+	order := append(first, shuffled(d.rand(n-n%count, drawShape), without(diskfault.Shapes, first))...)
 	p := Params{Shape: order[n%count]}
-	switch r := s.rand(ctx, i, n, drawSeverity); {
+	switch r := d.rand(n, drawSeverity); {
 	case p.Shape == diskfault.Slow:
 		p.Delay = randomDuration(r, 5*time.Millisecond, time.Second)
 	case diskfault.HasIOErrors(p.Shape):
@@ -69,25 +70,15 @@ func (s *schedule) diskParams(ctx gen.Context, i int) Params {
 	return p
 }
 
-// holdsSyncs reports whether f makes the syncs of a disk slow, or stalls them.
-func holdsSyncs(f Fault) bool { return f.Kind == Disk && !diskfault.Fails(f.Params.Shape) }
-
 // powerLossAt is the share of a fault that holds syncs after which its victim loses power.
 const powerLossAt = 0.8
 
-// planPowerLoss returns s with a power loss late in the fault of l, if that fault holds syncs. now is
-// the time of its injection. A node that has stopped waiting for a sync then loses data that it has
-// acknowledged. A short run has few such faults, so a drawn power loss would seldom fall there.
-func (s *schedule) planPowerLoss(ctx gen.Context, l kindState, now histories.Time) *schedule {
-	if !holdsSyncs(l.fault) {
-		return s
-	}
-	i := s.follower(Disk, Power)
-	if i < 0 {
-		return s
-	}
-	power := s.states[i]
-	power.victim = l.fault.Targets[s.rand(ctx, i, l.n, drawVictims).IntN(len(l.fault.Targets))]
-	power.due = now.Add(time.Duration(powerLossAt * float64((l.HealAt - now).Duration())))
-	return s.with(i, power)
+// powerLossInSync is a power loss late in a fault that slows or stalls syncs. A node that has stopped waiting for a sync then
+// loses data that it has acknowledged. A short run has few such faults, so a drawn power loss would seldom fall there.
+var powerLossInSync = overlap{
+	kind: Power, awaitsEffect: true,
+	suits: func(f Fault, _ Cluster) bool { return !diskfault.Fails(f.Params.Shape) },
+	plan: func(f firstFault, d draws) (string, time.Duration) {
+		return f.Targets[d.rand(f.n, drawVictims).IntN(len(f.Targets))], time.Duration(powerLossAt * float64(f.lasts))
+	},
 }

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -57,3 +58,12 @@ func round(x float64) float64 {
 	}
 	return math.Round(x/unit) * unit
 }
+
+// draws are the random numbers of one kind of fault in a schedule. They do not depend on the other kinds of the plan.
+type draws struct {
+	ctx gen.Context
+	n   uint64 // number of the kind's faults that are over
+}
+
+// rand returns the random generator for one draw of the kind's n-th fault, such as drawShape.
+func (d draws) rand(n, draw uint64) *rand.Rand { return d.ctx.At(n).At(draw).Rand() }

@@ -7,23 +7,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 )
 
-// followUps maps a kind of fault to those that may strike its victim just as it
-// recovers. If all faults were drawn independently, they would hardly ever coincide in
-// that way.
-//
-//   - A node restarts after a kill or stop. It may build on writes that are not synced yet.
-//     Then it loses power before its next sync.
-//   - A node restarts after any crash, and is paused before it is ready.
-//   - A node continues after a pause, answers the messages that have arrived, and crashes.
-//   - A node starts in its next version, and crashes while it converts its data.
-var followUps = map[Kind][]Kind{
-	Kill:    {Power, Pause},
-	Stop:    {Power, Pause},
-	Power:   {Kill, Pause},
-	Pause:   {Kill, Power},
-	Upgrade: {Kill, Power, Pause},
-}
-
+// A follow-up is a fault that strikes the victim of another one just as it recovers. If all faults were drawn
+// independently, they would hardly ever coincide in that way. The row of each kind lists its possible follow-ups.
 const (
 	// followUpChance is the share of faults after which another fault strikes the victim
 	// just as it recovers. Faults that cannot have such a follow-up are left out.
@@ -46,11 +31,11 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 	}
 	var able []int
 	for j, other := range s.states {
-		if !other.Open && !other.spare && other.victim == "" && !s.trigger(other.kind).recorded() && slices.Contains(followUps[l.kind], other.kind) {
+		if !other.Open && !other.spare && other.victim == "" && !s.trigger(other.kind).recorded() && slices.Contains(table[l.kind].followUps, other.kind) {
 			able = append(able, j)
 		}
 	}
-	other := slices.IndexFunc(able, func(j int) bool { return s.states[j].kind == otherCrash[l.kind] })
+	other := slices.IndexFunc(able, func(j int) bool { return s.states[j].kind == table[l.kind].otherCrash })
 	if s.rules.containers && s.rules.mixesCrashes && other >= 0 {
 		able = able[other : other+1]
 	}
@@ -71,12 +56,12 @@ func (s *schedule) planFollowUp(ctx gen.Context, i int) {
 // victim out of service.
 func (s *schedule) dueFollowUp(l kindState, c clusterState) (Fault, bool) {
 	f := Fault{Kind: l.kind, Targets: []string{l.victim}}
-	if l.kind == Maintenance { // the victim runs until the command reaches a crash point
+	if l.command != nil { // the victim runs until the command reaches a crash point
 		f.Params = *l.command
 		return f, true
 	}
 	for _, o := range s.states {
-		keepsDown := o.kind.halting() && !(l.kind == Power && holdsSyncs(o.fault))
+		keepsDown := o.kind.halting() && !o.fault.invites(l.kind, c.Cluster)
 		if o.Open && !o.Healing() && keepsDown && slices.Contains(o.fault.Targets, l.victim) {
 			return f, false
 		}

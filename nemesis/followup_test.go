@@ -37,11 +37,11 @@ func TestSequels(t *testing.T) {
 			}
 		}
 	}
-	for first, kinds := range followUps {
+	for first, row := range table {
 		if first == Upgrade { // it needs a Pace, see TestFollowUpsStrikeTheStartOfANewVersion
 			continue
 		}
-		for _, then := range kinds {
+		for _, then := range row.followUps {
 			if seen[[2]Kind{first, then}] < *seeds/5 {
 				t.Errorf("%s struck a node that came back from %s %d times in %d schedules", then, first, seen[[2]Kind{first, then}], *seeds)
 			}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -14,7 +15,7 @@ import (
 
 // Kind is the name of a kind of fault, as it appears in flags, schedules and histories.
 // A new kind needs a row in the variable table, one in package faultkind, and code in the
-// packages sim and docker.
+// worlds that have it.
 type Kind string
 
 const (
@@ -50,7 +51,7 @@ const (
 	Upgrade Kind = rollout.Kind
 )
 
-// traits say how faults of one kind are drawn and validated. Package faultkind has their effects.
+// traits say how faults of one kind are drawn, scheduled and validated. Package faultkind has their effects.
 type traits struct {
 	params []string // names of its parameters in JSON, sorted
 	// aims are the default aims, from which the schedule draws if the user gives none.
@@ -69,6 +70,23 @@ type traits struct {
 	// observation returns the time that it takes to observe the fault in containers,
 	// beyond the timeout for a node that does not answer. nil means no further time.
 	observation func(Params) time.Duration
+
+	// vary returns the parameters of the kind's next fault, given those of draw. Unlike draw, it knows the
+	// number of the fault, so that shapes can take turns. nil means that the parameters stay.
+	vary func(Params, draws) Params
+	// brevity is the factor by which the faults are shorter than usual. 0 stands for 1.
+	brevity time.Duration
+	// followUps are the kinds that may strike a victim just as it recovers, see planFollowUp.
+	followUps []Kind
+	// overlap is a fault that strikes a victim before it recovers, or nil.
+	overlap *overlap
+	// otherCrash is the kind with which a crash forms a series, and further has the values of Params.Then to draw from.
+	otherCrash Kind
+	further    [][]Kind
+	// outageAims are the aims of the kind under Plan.Outages. nil means a largest minority.
+	outageAims []string
+	// steps decides the faults of a kind with the trait Steps. The schedule then draws neither times nor victims.
+	steps stepper
 }
 
 var table = map[Kind]traits{
@@ -83,12 +101,24 @@ var table = map[Kind]traits{
 			}
 			return []string{"partition needs params.drop: for each node, the peers that it does not hear"}
 		},
-		draw: func(r *rand.Rand) Params { return Params{Held: r.IntN(2) == 0} },
+		draw:    func(r *rand.Rand) Params { return Params{Held: r.IntN(2) == 0} },
+		overlap: &setBackOfLeader,
+		// Deaf nodes are the most frequent ones, because their messages can disturb the majority.
+		outageAims: []string{deafWord, deafWord, deafWord, muteWord, outageWord, "bridge"},
 	},
-	Kill:       {params: []string{"at", "then"}},
-	Stop:       {},
-	Power:      {params: []string{"at", "then"}},
-	Pause:      {},
+	// A node that restarts after a kill or a stop may build on writes that are not synced yet, and then lose power.
+	// After any crash, it may be paused before it is ready.
+	// Most series have a kill and then a power loss, since that loses writes which a node has read back.
+	Kill: {
+		params: []string{"at", "then"}, followUps: []Kind{Power, Pause},
+		otherCrash: Power, further: [][]Kind{{Power}, {Power}, {Power}, {Kill, Power}, {Power, Kill}},
+	},
+	Power: {
+		params: []string{"at", "then"}, followUps: []Kind{Kill, Pause},
+		otherCrash: Kill, further: [][]Kind{{Kill}, {Kill, Power}, {Kill, Power}},
+	},
+	Stop:       {followUps: []Kind{Power, Pause}},
+	Pause:      {followUps: []Kind{Kill, Power}}, // the node answers the messages that have arrived, and crashes
 	Client:     {aims: []string{"one", "minority", "primaries"}},
 	Membership: {aims: []string{"one", "minority", "primaries"}},
 	Disk:       diskTraits,
@@ -120,6 +150,7 @@ var table = map[Kind]traits{
 			return nil
 		},
 		draw:        drawClock,
+		vary:        setBack,
 		observation: func(p Params) time.Duration { return 2 * time.Duration(p.Period) }, // two changes of a strobing clock
 	},
 	Loss: {
@@ -243,4 +274,12 @@ func (p Params) checkProbability(k Kind) []string {
 // In this time it affects some twenty messages, if a probe sends one every 0.5 ms.
 func (p Params) observation() time.Duration {
 	return time.Duration(20 / p.Probability * float64(500*time.Microsecond))
+}
+
+// withArticle returns the name of k after an indefinite article, such as "an upgrade".
+func (k Kind) withArticle() string {
+	if strings.IndexAny(string(k), "aeiou") == 0 {
+		return "an " + string(k)
+	}
+	return "a " + string(k)
 }

@@ -18,13 +18,15 @@ const (
 	muteWord   = "mute"             // the other nodes do not hear it
 )
 
-// outageTerms returns the aims from which an outage of kind k draws its victims. Deaf nodes are
-// the most frequent ones, because their messages can disturb the majority.
-func outageTerms(k Kind) []term {
-	if k != Partition {
+// outageTerms returns the aims from which an outage of kind k draws its victims.
+func outageTerms(k Kind) (terms []term) {
+	for _, word := range table[k].outageAims {
+		terms = append(terms, term{word: word})
+	}
+	if terms == nil {
 		return []term{{word: outageWord}}
 	}
-	return []term{{word: deafWord}, {word: deafWord}, {word: deafWord}, {word: muteWord}, {word: outageWord}, {word: "bridge"}}
+	return terms
 }
 
 // outageDuration draws the duration of an outage, near that of the longest fault.

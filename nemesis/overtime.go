@@ -54,10 +54,10 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 
 // Lacking returns the kinds under which fewer operations than Plan.MinOps have succeeded. If there are none,
 // but fewer than Pace.Enough have succeeded in all, it returns all kinds. Package run calls it before Prolong.
-// The kind upgrade is lacking until the system has served after its last step.
+// A kind with steps is lacking until its stepper is done.
 func (s *schedule) Lacking() (kinds []Kind) {
-	for _, k := range s.rules.kinds {
-		if !s.exposure.Enough(string(k)) || k == Upgrade && !s.upgradeIsTested() {
+	for i, k := range s.rules.kinds {
+		if steps := s.stepper(i); !s.exposure.Enough(string(k)) || steps != nil && !steps.done() {
 			kinds = append(kinds, k)
 		}
 	}
@@ -87,12 +87,12 @@ func (s *schedule) hopeless(ctx gen.Context) bool {
 	}
 	calm := clusterState{Cluster: s.rules.cluster, playing: ctx.Playing, budget: s.rules.budget}
 	for i, k := range s.rules.kinds {
-		switch l := s.states[i]; {
+		switch l, steps := s.states[i], s.stepper(i); {
 		case l.Attempts >= heal.AttemptsMax:
 			return true // its fault does not end
-		case k == Upgrade && s.upgradeIsStuck(ctx):
+		case steps != nil && steps.stuck(ctx.Time):
 			return true
-		case l.seen, k == Upgrade:
+		case l.seen, steps != nil:
 		case l.unseen >= unseenMax:
 			return true
 		case !l.Open:

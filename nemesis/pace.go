@@ -165,10 +165,10 @@ func (s *schedule) owesService(ctx gen.Context, i int) bool {
 func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool) {
 	l := s.states[i]
 	switch l.due, ok = s.fallbackTime(ctx, i); {
-	case !ok, s.yieldsToUpgrade(ctx, l.kind):
+	case !ok, s.yieldsToSteps(ctx.Time, i):
 		return 0, false
-	case l.kind == Upgrade && !l.spare:
-		return s.upgrade.due, s.upgradeMayProceed()
+	case s.stepper(i) != nil:
+		return s.stepper(i).due()
 	case l.spare, s.turn.excludes(l.kind) && l.victim == "" && !s.starves(ctx, i):
 		return 0, false
 	case s.overtime == inOvertime && slices.ContainsFunc(s.states, func(o kindState) bool { return o.Open && !o.slow }):

@@ -119,8 +119,8 @@ func (p Plan) Validate() error {
 // checkPossible returns an error if no fault of kind k could ever be injected, even if
 // no other fault is in force.
 func (p Plan) checkPossible(k Kind) error {
-	if k == Upgrade {
-		return p.checkUpgrade()
+	if k.hasSteps() {
+		return table[k].steps.check(p)
 	}
 	if len(p.terms(k, p.Budget)) > 0 {
 		return nil

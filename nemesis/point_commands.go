@@ -6,6 +6,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 // A node reaches some crash points only during an administrative command. So if a plan has maintenance,
@@ -13,7 +14,7 @@ import (
 
 // noteCommand returns s after the fault f was verified. The world then knows the crash points of its command.
 func (s *schedule) noteCommand(f Fault) *schedule {
-	if f.Kind != Maintenance || slices.Contains(s.commands, f.Params.F) {
+	if !faultkind.Maintains(f.Kind) || slices.Contains(s.commands, f.Params.F) {
 		return s
 	}
 	next := *s
@@ -24,8 +25,11 @@ func (s *schedule) noteCommand(f Fault) *schedule {
 // planCommand returns s with a command for a victim of f, which is the next crash of the state i. It also
 // returns the value for Trigger.During, which is "" if f gets no command.
 func (s *schedule) planCommand(ctx gen.Context, i int, f Fault) (_ *schedule, during string) {
-	j, n := slices.Index(s.rules.kinds, Maintenance), s.states[i].n
-	if j < 0 || n%2 == 0 || s.overtime == inOvertime || s.trigger(Maintenance) != nil || !s.rules.aim.sharesVictims(f.Kind, Maintenance) {
+	j, n := slices.IndexFunc(s.rules.kinds, faultkind.Maintains), s.states[i].n
+	if j < 0 || n%2 == 0 || s.overtime == inOvertime {
+		return s, ""
+	}
+	if k := s.rules.kinds[j]; s.trigger(k) != nil || !s.rules.aim.sharesVictims(f.Kind, k) {
 		return s, ""
 	}
 	c, victim := s.rules.cluster, f.Targets[:1]

@@ -17,7 +17,7 @@ func (s *schedule) preferredVictims(ctx gen.Context, i int, sc clusterState) []s
 		return nil
 	}
 	possible := slices.DeleteFunc(slices.Clone(sc.Nodes), func(n string) bool {
-		protected := l.kind.Disabling() && !sc.budget.Allows(sc.Cluster, Fault{Kind: Kill, Targets: []string{n}})
+		protected := l.kind.Disabling() && sc.budget.protects(sc.Cluster, n)
 		hasNoClients := s.rules.serving() != nil && !slices.Contains(s.rules.serving(), n)
 		return protected || hasNoClients && faultkind.Of(l.kind).Clients
 	})

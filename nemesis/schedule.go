@@ -9,6 +9,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/faults/exposure"
 	"github.com/torture-harness/torture/internal/faults/heal"
 )
@@ -26,13 +27,13 @@ type schedule struct {
 	failed   *failedAttempt // the last attempt to inject, if it failed; a cache that later schedules share
 	damaged  []string       // nodes that corruptions have struck; copied before a change
 	commands []string       // administrative commands that have worked; copied before a change
+	steppers []stepper      // of each of states, or nil if no kind has steps; copied before a change
 
 	// The other fields stay zero unless the plan has a Pace, or Prolong sets them.
 	turn     turn
 	recovery recovery
 	progress progress
 	overtime overtime
-	upgrade  upgradeState
 }
 
 // failedAttempt records that no fault could be injected. Without this cache, every event
@@ -137,7 +138,7 @@ func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	op, rest, wake := s.cure(ctx, over)
 	wake = gen.Sooner(gen.Sooner(wake, change), forgotten)
 	cueWaits := false
-	if op == nil && !over && !s.upgradeNeedsCalm(ctx) {
+	if op == nil && !over && s.holders(ctx.Time) == nil {
 		op, rest, cueWaits = s.injectOnCue(ctx)
 	}
 	if op == nil && !over {
@@ -170,7 +171,7 @@ func (s *schedule) begin(ctx gen.Context) *schedule {
 	if s.rules.pace != nil && s.rules.cycle() > 0 {
 		next.turn = s.rules.turn(ctx, 0)
 	}
-	next.planUpgrade(ctx)
+	next.steppers = next.beginSteps(ctx)
 	return &next
 }
 
@@ -201,23 +202,21 @@ func (l kindState) givenUp(ctx gen.Context) bool { return l.Exhausted(ctx.Roles(
 // rand returns the random generator for one draw of the n-th fault of kind i, such as
 // that of its duration. The numbers do not depend on the other kinds of the plan.
 func (s *schedule) rand(ctx gen.Context, i int, n, draw uint64) *rand.Rand {
-	place := uint64(slices.Index(drawOrder, s.states[i].kind))
-	return ctx.At(place).At(n).At(draw).Rand()
+	return s.draws(ctx, i).rand(n, draw)
+}
+
+// draws returns the random numbers of kind i.
+func (s *schedule) draws(ctx gen.Context, i int) draws {
+	return draws{ctx.At(uint64(slices.Index(drawOrder, s.states[i].kind))), s.states[i].n}
 }
 
 // faultDuration draws how long the current fault of kind i stays in force.
 func (s *schedule) faultDuration(ctx gen.Context, i int) time.Duration {
 	l := s.states[i]
-	shortest, scale := minDuration(l.fault, s.rules.containers), s.scaleOf(l.kind)
-	if l.kind == Corrupt {
-		scale /= corruptBrevity
-	}
-	if l.kind == Disk {
-		scale /= diskBrevity
-	}
+	shortest, scale := minDuration(l.fault, s.rules.containers), s.scaleOf(l.kind)/max(1, table[l.kind].brevity)
 	starved := s.rules.pace != nil && l.mild && l.n == 0
 	switch {
-	case l.cut, l.kind == Upgrade, s.turn.excludes(l.kind) && !starved:
+	case l.cut, l.kind.hasSteps(), s.turn.excludes(l.kind) && !starved:
 		return shortest
 	case l.cause == provocation:
 		return max(shortest, l.long)
@@ -295,7 +294,7 @@ func (s *schedule) inject(ctx gen.Context, cueWaits bool) (op *gen.Op, rest gen.
 	if len(due) == 0 {
 		return nil, nil, wake
 	}
-	slices.SortStableFunc(due, func(i, j int) int { return cmp.Compare(s.states[i].due, s.states[j].due) })
+	slices.SortStableFunc(due, func(i, j int) int { return cmp.Compare(s.dueTime(i), s.dueTime(j)) })
 	due = s.starvedFirst(ctx, due)
 	if len(s.failed.due) == 0 || !slices.Equal(s.failed.due, due) || !slices.Equal(s.failed.players, ctx.Roles()) {
 		op, rest, noVictims := s.try(ctx, due)
@@ -331,11 +330,11 @@ func (s *schedule) try(ctx gen.Context, due []int) (op *gen.Op, rest gen.Generat
 			queue = true
 			continue
 		}
-		if l.kind == Upgrade {
-			if f, ok := s.upgradeStep(ctx, i, sc); ok && !queue {
+		if steps := s.stepper(i); steps != nil {
+			if f, ok := steps.next(sc, s.draws(ctx, i)); ok && !(queue && l.kind.Disabling()) {
 				return inject(i, f, false)
 			}
-			queue = true
+			queue = queue || l.kind.Disabling()
 			continue
 		}
 		if l.victim != "" {
@@ -378,14 +377,8 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 	} else {
 		f.Params.Then = s.series(ctx, i, l)
 	}
-	if l.kind == Corrupt {
-		f.Params.Shape = s.corruptShape(ctx, i)
-	}
-	if l.kind == Disk {
-		f.Params = s.diskParams(ctx, i)
-	}
-	if l.kind == Clock && f.Params.Shape == "" { // a follow-up
-		f.Params = s.setBack(ctx, i)
+	if vary := table[l.kind].vary; vary != nil {
+		f.Params = vary(f.Params, s.draws(ctx, i))
 	}
 	if t := s.trigger(l.kind); t != nil && t.AtVictim() {
 		if t.On == OnDisk {
@@ -394,8 +387,8 @@ func (s *schedule) injection(ctx gen.Context, i int, f Fault, why cause, brief b
 		f.Params.Trigger = t
 	}
 	l.State, l.fault, l.victim = heal.Injecting(), f, ""
-	next := s.with(i, l).planSetBack(ctx, f)
-	if l.kind == Corrupt {
+	next := s.with(i, l).planOverlap(ctx, l, false, ctx.Time)
+	if faultkind.Damages(l.kind) {
 		next.damaged = slices.Concat(s.damaged, without(f.Targets, s.damaged))
 	}
 	next.recovery.struck = s.recovery.struck || s.recovery.since > 0 && l.kind.Disabling()
@@ -410,7 +403,7 @@ func (s *schedule) separated(ctx gen.Context, k Kind, sc clusterState) bool {
 		return slices.ContainsFunc(sc.inForce, func(f Fault) bool { return f.Kind.Disabling() && !s.isSlow(f) })
 	}
 	return s.rules.separate && ctx.Time < s.rules.start.Add(s.rules.limit/3*2) && slices.ContainsFunc(sc.inForce, func(f Fault) bool {
-		return k == Partition && f.Kind.haltsProcess() && !s.isSlow(f) || k.haltsProcess() && f.Kind == Partition
+		return faultkind.Cuts(k) && f.Kind.haltsProcess() && !s.isSlow(f) || k.haltsProcess() && faultkind.Cuts(f.Kind)
 	})
 }
 
@@ -469,13 +462,13 @@ func (s *schedule) cluster(ctx gen.Context) clusterState {
 			}
 		}
 	}
-	return s.withDamage(ctx, c)
+	return c.withDamage(s.damaged, ctx.Roles())
 }
 
 func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	s = s.begin(ctx)
 	if ev.Process.Client() {
-		s = s.noteRequest(ev).noteOutcome(ev)
+		s = s.noteRequest(ev).tellSteppers(ev, Fault{})
 		if ev.Type == histories.OK {
 			return s.withExposure(s.exposure.Succeeded(ev.Node)).noteSuccess(ev)
 		}
@@ -503,14 +496,14 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		l.outage = verified && s.takesServiceAway(l.fault)
 		l.Release(ev.Time.Add(s.faultDuration(ctx, i)))
 		l.observed = ev.Time.Add(minDuration(l.fault, s.rules.containers))
-		s = s.planPowerLoss(ctx, l, ev.Time)
+		s = s.planOverlap(ctx, l, true, ev.Time)
 	case ev.F == histories.Inject:
 		l = s.over(ctx, i, ev.Time)
 		l.unseen++
 	case !l.Open:
 		l, s = s.over(ctx, i, ev.Time), s.awaitService(l.kind, ev.Time).grantRespite(l, ev.Time)
 	}
-	return s.with(i, l).creditOutages().noteUpgrade(s.states[i].fault, ev)
+	return s.with(i, l).creditOutages().tellSteppers(ev, s.states[i].fault)
 }
 
 // over returns the state of kind i after its current fault has ended at the time now.

@@ -21,28 +21,18 @@ const (
 	thenMax = 3
 )
 
-// otherCrash maps each kind of crash to the other one.
-var otherCrash = map[Kind]Kind{Kill: Power, Power: Kill}
-
-// furtherCrashes has the values of Params.Then from which a fault of each kind draws. Most series
-// have a kill and then a power loss, since that loses writes which a node has read back.
-var furtherCrashes = map[Kind][][]Kind{
-	Kill:  {{Power}, {Power}, {Power}, {Kill, Power}, {Power, Kill}},
-	Power: {{Kill}, {Kill, Power}, {Kill, Power}},
-}
-
 // mixesCrashes reports whether a kill and a power loss may strike each other's victims. The plan
 // must have both kinds, and no aim for only one of them.
 func (p Plan) mixesCrashes() bool {
-	return slices.Contains(p.Kinds, Kill) && slices.Contains(p.Kinds, Power) &&
-		!slices.ContainsFunc(p.Aim.terms, func(t term) bool { return otherCrash[t.kind] != "" })
+	return slices.ContainsFunc(p.Kinds, func(k Kind) bool { return table[k].otherCrash != "" && slices.Contains(p.Kinds, table[k].otherCrash) }) &&
+		!slices.ContainsFunc(p.Aim.terms, func(t term) bool { return table[t.kind].otherCrash != "" })
 }
 
 // series draws the further crashes of the present fault of kind i. The result is nil unless the
 // fault begins a series. Brief restarts and mild faults begin none, because they must stay harmless
 // for clients.
 func (s *schedule) series(ctx gen.Context, i int, l kindState) []Kind {
-	all := furtherCrashes[l.kind]
+	all := table[l.kind].further
 	if !s.rules.mixesCrashes || s.rules.containers || all == nil || l.brief || l.mild {
 		return nil
 	}

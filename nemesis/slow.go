@@ -26,7 +26,7 @@ func (k Kind) haltsProcess() bool { return faultkind.Of(k).Silences() }
 
 // keepsState reports whether faults of kind k count against the budget, but leave the memory and
 // the disks of their victims intact.
-func (k Kind) keepsState() bool { return k == Partition || k == Pause }
+func (k Kind) keepsState() bool { return faultkind.Cuts(k) || faultkind.Suspends(k) }
 
 // secondProcess returns the process that injects and cures faults of kind k while k.Process
 // waits for a slow cure.
@@ -57,11 +57,11 @@ func (s *schedule) setSlowAside(ctx gen.Context) (next *schedule, wake histories
 }
 
 // moveAside moves the current fault of kind i to the spare state of its kind, so that the kind can
-// inject the next one. It does nothing if there is no idle spare state. The steps of an upgrade never overlap.
+// inject the next one. It does nothing if there is no idle spare state. The steps of a kind never overlap.
 func (s *schedule) moveAside(ctx gen.Context, i int) *schedule {
 	l := s.states[i]
 	j := slices.IndexFunc(s.states, func(o kindState) bool { return o.spare && o.kind == l.kind })
-	if j < 0 || s.states[j].Open || l.kind == Upgrade {
+	if j < 0 || s.states[j].Open || l.kind.hasSteps() {
 		return s
 	}
 	free := s.over(ctx, i, ctx.Time)
@@ -72,6 +72,16 @@ func (s *schedule) moveAside(ctx gen.Context, i int) *schedule {
 // anySlow reports whether a slow cure is in progress.
 func (s *schedule) anySlow() bool {
 	return slices.ContainsFunc(s.states, func(l kindState) bool { return l.slow })
+}
+
+// slowVictims returns the victims of the faults whose cures are slow.
+func (s *schedule) slowVictims() (nodes []string) {
+	for i := range s.states {
+		if l := &s.states[i]; l.slow {
+			nodes = append(nodes, l.fault.Targets...)
+		}
+	}
+	return nodes
 }
 
 // clusterFor returns the state of the cluster for a fault of kind k, given its state sc for

@@ -16,7 +16,7 @@ func (s *schedule) starves(ctx gen.Context, i int) bool {
 	if r.pace == nil || r.minOps == 0 || r.limit == 0 || len(r.kinds) <= groupMax || ctx.Time < r.start.Add(r.limit/3) {
 		return false
 	}
-	return l.n == 0 && !l.Open && !l.spare && l.kind.Disabling() && l.kind != Upgrade && !s.trigger(l.kind).recorded()
+	return l.n == 0 && !l.Open && !l.spare && l.kind.Disabling() && !l.kind.hasSteps() && !s.trigger(l.kind).recorded()
 }
 
 // starvedFirst returns the kinds in due, with those that starve moved to the front.

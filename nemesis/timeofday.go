@@ -4,7 +4,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -19,28 +18,29 @@ func drawJump(r *rand.Rand) Params {
 // The cut is then in force, and a lease of the victim has not yet expired.
 const setBackSoonest, setBackLatest = 30 * time.Millisecond, 200 * time.Millisecond
 
-// planSetBack returns s with a follow-up that sets back the clock of a leader, if f is a partition that
-// cuts it off now. A lease by the time of day then outlasts the next election. After an earlier jump,
-// the leader would have renewed its lease by the new time.
+// setBackOfLeader sets back the clock of a leader that a partition cuts off. A lease by the time of day then
+// outlasts the next election. After an earlier jump, the leader would have renewed its lease by the new time.
 // It applies only to real systems, and only while no clock fault is in force.
-func (s *schedule) planSetBack(ctx gen.Context, f Fault) *schedule {
-	if f.Kind != Partition || !s.rules.cluster.JumpsOnly {
-		return s
-	}
-	i, leaders := s.follower(Partition, Clock), without(f.Targets, without(f.Targets, s.cluster(ctx).primaries()))
-	if i < 0 || len(leaders) == 0 {
-		return s
-	}
-	clock := s.states[i]
-	r := s.rand(ctx, i, clock.n, drawFollowUp)
-	clock.victim = leaders[r.IntN(len(leaders))]
-	clock.due = ctx.Time.Add(time.Duration(randomDuration(r, setBackSoonest, setBackLatest)))
-	return s.with(i, clock)
+var setBackOfLeader = overlap{
+	kind:  Clock,
+	suits: func(_ Fault, c Cluster) bool { return c.JumpsOnly },
+	plan: func(f firstFault, d draws) (string, time.Duration) {
+		leaders := without(f.Targets, without(f.Targets, f.leaders))
+		if len(leaders) == 0 {
+			return "", 0
+		}
+		r := d.rand(d.n, drawFollowUp)
+		victim := leaders[r.IntN(len(leaders))]
+		return victim, time.Duration(randomDuration(r, setBackSoonest, setBackLatest))
+	},
 }
 
-// setBack returns the parameters of the follow-up of planSetBack. i is the index of the kind clock.
-func (s *schedule) setBack(ctx gen.Context, i int) Params {
-	p := drawJump(s.rand(ctx, i, s.states[i].n, drawSeverity))
+// setBack returns a jump back if p has no shape, as in the follow-up setBackOfLeader. Otherwise it returns p.
+func setBack(p Params, d draws) Params {
+	if p.Shape != "" {
+		return p
+	}
+	p = drawJump(d.rand(d.n, drawSeverity))
 	p.Offset = -max(p.Offset, -p.Offset)
 	return p
 }

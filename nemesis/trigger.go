@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 // The values of Trigger.On.
@@ -72,7 +73,7 @@ func (f Fault) Erases() bool {
 
 // suits reports whether a fault of kind k can fall at t. Only crashes can fall between two steps
 // of their victim.
-func (t Trigger) suits(k Kind) bool { return !t.AtVictim() && k != Upgrade || k == Kill || k == Power }
+func (t Trigger) suits(k Kind) bool { return !k.hasSteps() && (!t.AtVictim() || faultkind.Crashes(k)) }
 
 // moment returns a phrase for the event of t, which must be AtVictim.
 func (t Trigger) moment() string {
@@ -87,8 +88,8 @@ func (t Trigger) validate(k Kind) error {
 	switch {
 	case t.On != OnDisk && t.On != OnLeader && t.On != OnLog && t.On != OnSend:
 		return fmt.Errorf("the event %q is unknown: want disk, leader, log or send", t.On)
-	case k == Upgrade:
-		return errors.New("the steps of an upgrade follow each other, so they have no trigger")
+	case k.hasSteps():
+		return fmt.Errorf("the steps of %s follow each other, so they have no trigger", k.withArticle())
 	case !t.suits(k):
 		return fmt.Errorf("only kill and power can fall %s, and %s cannot", t.moment(), k)
 	case t.On != OnSend && t.To != "":
@@ -216,12 +217,4 @@ func (f triggerFlag) claim(kinds []Kind, owners map[Kind]triggerFlag) (own []Kin
 		return nil, fmt.Errorf("only kill and power can fall %s: add one of them to --nemesis", f.trigger.moment())
 	}
 	return nil, errors.New("no fault of the run is left for this event: add a kind to --nemesis, or leave the flag out")
-}
-
-// trigger returns the trigger of kind k, or nil if its faults fall at drawn times.
-func (s *schedule) trigger(k Kind) *Trigger {
-	if t, ok := s.rules.triggers[k]; ok {
-		return new(t)
-	}
-	return nil
 }

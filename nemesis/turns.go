@@ -32,9 +32,9 @@ type turn struct {
 	scale time.Duration
 }
 
-// excludes reports whether faults of kind k must wait for another turn. An upgrade goes on in all turns.
+// excludes reports whether faults of kind k must wait for another turn. A kind with steps goes on in all turns.
 func (t turn) excludes(k Kind) bool {
-	return t.kinds != nil && k != Upgrade && !slices.Contains(t.kinds, k)
+	return t.kinds != nil && !k.hasSteps() && !slices.Contains(t.kinds, k)
 }
 
 // scaleOf returns the typical duration of a fault of kind k in the current turn. Kinds outside the

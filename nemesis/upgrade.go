@@ -16,7 +16,9 @@ import (
 // and the test of recovery judges it in that state.
 
 var upgradeTraits = traits{
-	params: []string{"shape"},
+	params:    []string{"shape"},
+	steps:     upgrade{},
+	followUps: []Kind{Kill, Power, Pause}, // the node crashes while its next version converts its data
 	validate: func(p Params) []string {
 		if slices.Contains([]string{rollout.Replace, rollout.Migrate, rollout.Restart}, p.Shape) {
 			return nil
@@ -30,8 +32,7 @@ func (f Fault) migrates() bool { return f.Kind == Upgrade && f.Params.Shape == r
 // upgrading returns the nodes that have a next version.
 func (c Cluster) upgrading() []string { return without(c.Nodes, without(c.Nodes, c.Upgrades)) }
 
-// checkUpgrade returns an error if the plan cannot take all steps of its upgrade.
-func (p Plan) checkUpgrade() error {
+func (upgrade) check(p Plan) error {
 	switch {
 	case p.Pace == nil || p.TimeLimit == 0:
 		return errors.New("nemesis upgrade needs a real system in containers, and a time limit")
@@ -49,106 +50,69 @@ func (p Plan) checkUpgrade() error {
 // The first and the last step are planned at these shares of the load's duration, and the others evenly between them.
 const firstStepAt, lastStepAt = 0.3, 0.75
 
-// upgradeState is the progress of a schedule's upgrade. It is zero if the plan lacks that kind.
-type upgradeState struct {
+// upgrade is the stepper of a rolling upgrade.
+type upgrade struct {
+	rules    *rules
 	steps    []string // the shape of each step
 	begun    bool     // the first step has taken effect
-	done     int      // number of steps that are over
+	over     int      // number of steps that are over
 	replaced []string // nodes; copied before a change
 	failed   bool     // a step was not verified, so no further one follows
 
-	due     histories.Time // earliest time of the next step
+	at      histories.Time // earliest time of the next step
 	service service        // since the last step
 }
 
-// planUpgrade draws the steps of the upgrade, if the plan has one. It changes s itself, which must be a new copy.
-func (s *schedule) planUpgrade(ctx gen.Context) {
-	i, c := slices.Index(s.rules.kinds, Upgrade), s.rules.cluster
-	if i < 0 {
-		return
-	}
-	steps := slices.Repeat([]string{rollout.Replace}, len(c.upgrading()))
-	if len(c.Upgrades) > len(steps) {
+func (upgrade) begin(r *rules, d draws) stepper {
+	steps := slices.Repeat([]string{rollout.Replace}, len(r.cluster.upgrading()))
+	if len(r.cluster.Upgrades) > len(steps) {
 		steps = slices.Insert(steps, 0, rollout.Migrate)
 	}
 	if len(steps) > 1 {
-		steps = slices.Insert(steps, 1+s.rand(ctx, i, 0, drawShape).IntN(len(steps)-1), rollout.Restart)
+		steps = slices.Insert(steps, 1+d.rand(0, drawShape).IntN(len(steps)-1), rollout.Restart)
 	}
-	s.upgrade.steps = append(steps, rollout.Restart)
-	s.planStep(s.rules.start)
+	return upgrade{rules: r, steps: append(steps, rollout.Restart)}.planned(r.start)
 }
 
-// planStep sets the time of the next step, which is no sooner than notBefore. It changes s itself, which must be a new copy.
-func (s *schedule) planStep(notBefore histories.Time) {
-	u, load := &s.upgrade, s.rules.limit-s.rules.pace.Quiet
-	share := firstStepAt + (lastStepAt-firstStepAt)*float64(u.done)/float64(max(1, len(u.steps)-1))
-	u.due = max(notBefore, s.rules.start.Add(time.Duration(share*float64(load))))
-	s.states[slices.Index(s.rules.kinds, Upgrade)].due = u.due // kinds that wait for the budget get it in this order
+// planned returns u with the time of its next step, which is no sooner than notBefore.
+func (u upgrade) planned(notBefore histories.Time) upgrade {
+	load := u.rules.limit - u.rules.pace.Quiet
+	share := firstStepAt + (lastStepAt-firstStepAt)*float64(u.over)/float64(max(1, len(u.steps)-1))
+	u.at = max(notBefore, u.rules.start.Add(time.Duration(share*float64(load))))
+	return u
 }
 
 // pending reports whether a step is in progress or still to come.
-func (u upgradeState) pending() bool { return u.done < len(u.steps) && !u.failed }
+func (u upgrade) pending() bool { return u.over < len(u.steps) && !u.failed }
 
-func (u upgradeState) awaitsMigration() bool {
-	return u.pending() && u.steps[u.done] == rollout.Migrate
-}
+func (u upgrade) awaitsMigration() bool { return u.pending() && u.steps[u.over] == rollout.Migrate }
 
-// noteOutcome returns s after the invocation or completion ev of a client's operation.
-func (s *schedule) noteOutcome(ev gen.Op) *schedule {
-	if s.upgrade.steps == nil || ev.Type == histories.Invoke {
-		return s
-	}
-	next := *s
-	next.upgrade.service = s.upgrade.service.with(ev, !s.upgrade.begun, s.rules.minOps)
-	return &next
-}
+func (u upgrade) awaitsService() bool { return u.pending() && !u.service.served }
 
-// upgradeMayProceed reports whether the next step may begin once it is due.
-func (s *schedule) upgradeMayProceed() bool {
-	return s.upgrade.pending() && s.upgrade.service.served
-}
+func (u upgrade) due() (histories.Time, bool) { return u.at, u.pending() && u.service.served }
 
-// upgradeIsTested reports whether all steps are over, and the system has served after the last one.
-func (s *schedule) upgradeIsTested() bool {
-	return s.upgrade.done == len(s.upgrade.steps) && s.upgrade.service.served
-}
+// done reports whether all steps are over, and the system has served after the last one.
+func (u upgrade) done() bool { return u.over == len(u.steps) && u.service.served }
 
-// upgradeNeedsCalm reports whether other faults must wait. They wait for a migration, since few jobs promise to survive
+// holdsOthers reports whether other faults must wait. They wait for a migration, since few jobs promise to survive
 // faults. They also wait while a step is overdue for lack of service, and while an upgraded node is slow to start. So they
 // cannot be the reason if the system never recovers.
-func (s *schedule) upgradeNeedsCalm(ctx gen.Context) bool {
-	u := s.upgrade
-	startsSlowly := func(l kindState) bool {
-		return l.slow && slices.ContainsFunc(l.fault.Targets, func(n string) bool { return slices.Contains(u.replaced, n) })
-	}
-	if u.replaced != nil && slices.ContainsFunc(s.states, startsSlowly) {
-		return true
-	}
-	return u.awaitsMigration() && ctx.Time >= u.due || u.pending() && !s.upgradeMayProceed() && ctx.Time >= u.due.Add(s.rules.interval)
-}
-
-// yieldsToUpgrade reports whether the upgrade keeps faults of kind k waiting.
-func (s *schedule) yieldsToUpgrade(ctx gen.Context, k Kind) bool {
-	return k != Upgrade && s.upgradeNeedsCalm(ctx)
+func (u upgrade) holdsOthers(now histories.Time, slow []string) bool {
+	startsSlowly := slices.ContainsFunc(slow, func(n string) bool { return slices.Contains(u.replaced, n) })
+	return startsSlowly || u.awaitsMigration() && now >= u.at || u.awaitsService() && now >= u.at.Add(u.rules.interval)
 }
 
 // stuckPatience is the longest wait of a step for service, as a multiple of Pace.Patience.
 const stuckPatience = 3
 
-// upgradeIsStuck reports whether more time is unlikely to finish the upgrade.
-func (s *schedule) upgradeIsStuck(ctx gen.Context) bool {
-	u := s.upgrade
-	return u.failed || u.pending() && !s.upgradeMayProceed() && ctx.Time >= u.due.Add(stuckPatience*s.rules.pace.Patience)
+func (u upgrade) stuck(now histories.Time) bool {
+	return u.failed || u.awaitsService() && now >= u.at.Add(stuckPatience*u.rules.pace.Patience)
 }
 
-// upgradeStep returns the fault of the next step, without an ID. ok is false if other faults are in its way.
-// i is the index of the kind in s.states.
-//
-// Nodes are replaced in their order, but a leader comes last. Many systems demand that, since an old follower
-// may not understand a new leader.
-func (s *schedule) upgradeStep(ctx gen.Context, i int, sc clusterState) (f Fault, ok bool) {
-	u := s.upgrade
-	f = Fault{Kind: Upgrade, Params: Params{Shape: u.steps[u.done]}}
+// next returns the fault of the next step. Nodes are replaced in their order, but a leader comes last. Many systems
+// demand that, since an old follower may not understand a new leader.
+func (u upgrade) next(sc clusterState, d draws) (f Fault, ok bool) {
+	f = Fault{Kind: Upgrade, Params: Params{Shape: u.steps[u.over]}}
 	// A follow-up may have struck the latest victim during its start, so that its new version has not answered yet.
 	if n := len(u.replaced); n > 0 && slices.Contains(halted(sc.inForce), u.replaced[n-1]) {
 		return f, false
@@ -168,7 +132,7 @@ func (s *schedule) upgradeStep(ctx gen.Context, i int, sc clusterState) (f Fault
 		if len(victims) == 0 { // only jobs have a next version
 			victims = sc.Nodes
 		}
-		victims = shuffled(s.rand(ctx, i, uint64(u.done), drawFault), victims)
+		victims = shuffled(d.rand(uint64(u.over), drawFault), victims)
 	}
 	for _, n := range without(victims, halted(sc.inForce)) {
 		if f.Targets = []string{n}; sc.allows(f) {
@@ -178,13 +142,11 @@ func (s *schedule) upgradeStep(ctx gen.Context, i int, sc clusterState) (f Fault
 	return f, false
 }
 
-// noteUpgrade returns s after ev, the completion of an injection or a cure of f. f may have any kind.
-func (s *schedule) noteUpgrade(f Fault, ev gen.Op) *schedule {
-	if !s.upgrade.pending() {
-		return s
-	}
-	next := *s
-	switch u := &next.upgrade; {
+func (u upgrade) after(ev gen.Op, f Fault) stepper {
+	switch {
+	case ev.Process.Client():
+		u.service = u.service.with(ev, !u.begun, u.rules.minOps)
+	case !u.pending():
 	case f.Kind != Upgrade && u.awaitsMigration(): // a migration needs a system that has recovered from all faults
 		u.service = u.service.anew()
 	case f.Kind != Upgrade:
@@ -194,8 +156,8 @@ func (s *schedule) noteUpgrade(f Fault, ev gen.Op) *schedule {
 			u.replaced = slices.Concat(u.replaced, f.Targets)
 		}
 	case ev.Type == histories.OK:
-		u.done, u.service, next.states = u.done+1, u.service.anew(), slices.Clone(s.states)
-		next.planStep(ev.Time.Add(s.rules.interval / 2))
+		u.over, u.service = u.over+1, u.service.anew()
+		return u.planned(ev.Time.Add(u.rules.interval / 2))
 	}
-	return &next
+	return u
 }

@@ -70,7 +70,7 @@ func TestUpgradeTakesAllStepsAmongOtherFaults(t *testing.T) {
 func TestFollowUpsStrikeTheStartOfANewVersion(t *testing.T) {
 	struck := map[Kind]int{}
 	for seed := range uint64(25) {
-		all, _ := newPacedRun(t, seed, upgradePlan(3, followUps[Upgrade]...)).play()
+		all, _ := newPacedRun(t, seed, upgradePlan(3, table[Upgrade].followUps...)).play()
 		for _, step := range stepsOf(all) {
 			for _, l := range all {
 				if step.cure <= l.from && l.from < step.over && slices.Equal(l.Targets, step.Targets) {

@@ -52,7 +52,7 @@ func (f Fault) Validate() error {
 	if err := f.checkExtent(); err != nil {
 		wrong("%w", err)
 	}
-	if len(p.Then) > thenMax || slices.ContainsFunc(p.Then, func(k Kind) bool { return otherCrash[k] == "" }) {
+	if len(p.Then) > thenMax || slices.ContainsFunc(p.Then, func(k Kind) bool { return table[k].otherCrash == "" }) {
 		wrong("params.then is %v: want at most %d further crashes, each kill or power", p.Then, thenMax)
 	}
 	for _, n := range slices.Sorted(maps.Keys(p.At)) {
