@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
@@ -198,7 +199,7 @@ func (con console) showTarget(out io.Writer, t targets.Target) {
 		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(spec.When(t.Spelled(p.When))+" "+under(p.Under, t.Offered())))})
 	}
 	section("PROMISES")
-	if slices.Contains(t.Offered(), nemesis.Disk) {
+	if slices.ContainsFunc(t.Offered(), faultkind.NeedsFiles) {
 		models := t.Writebacks
 		if models == nil {
 			models = system.Writebacks
@@ -272,9 +273,11 @@ func byName(t targets.Target) []nemesis.Kind {
 
 // under returns the faults that a guarantee covers, as "under kill, pause". If fewer
 // faults are excluded than covered, it names those: "under all faults except clock". It omits
-// upgrade, which a guarantee covers whenever it covers stop.
+// a kind that is promised with another one, as upgrade is with stop.
 func under(promised, offered []nemesis.Kind) string {
-	excepted := slices.DeleteFunc(slices.Clone(offered), func(k nemesis.Kind) bool { return slices.Contains(promised, k) || k == nemesis.Upgrade })
+	excepted := slices.DeleteFunc(slices.Clone(offered), func(k nemesis.Kind) bool {
+		return slices.Contains(promised, k) || faultkind.Of(k).PromisedWith != ""
+	})
 	switch {
 	case len(excepted) == 0:
 		return "under all faults"

@@ -25,10 +25,10 @@ type intent struct {
 
 // intent returns the state that the faults require of the container of the named node.
 func (ls leases) intent(node string) intent {
-	ending := len(ledger.On(ls, node, ledger.Ending...))
+	ending := ledger.On(ls, node, ledger.Ending...)
 	return intent{
-		down:   ending > 0,
-		gently: ending == len(ledger.On(ls, node, nemesis.Stop, nemesis.Upgrade)),
+		down:   len(ending) > 0,
+		gently: !slices.ContainsFunc(ending, func(l nemesis.Fault) bool { return !faultkind.Of(l.Kind).Graceful }),
 		paused: len(ledger.On(ls, node, nemesis.Pause)) > 0,
 	}
 }

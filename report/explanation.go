@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/data/diskfault"
-	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/report/story"
 )
 
@@ -61,7 +61,9 @@ const clockCaveat = "A jump of torture's clocks does not move the kernel's timer
 	"ends late or at once. If the system relies on such waits, a stall or an exit under a clock fault may be false."
 
 // losesPower reports whether a run has power losses. Other faults need torture's disks too.
-func losesPower(m store.Manifest) bool { return slices.Contains(m.Nemesis, string(nemesis.Power)) }
+func losesPower(m store.Manifest) bool {
+	return slices.ContainsFunc(m.Nemesis, faultkind.DropsUnsynced)
+}
 
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -27,12 +28,20 @@ func models(h histories.History) (all []string) {
 	return all
 }
 
+// processesOf returns the process that injects each kind of fault for which fits is true.
+func processesOf(fits func(nemesis.Kind) bool) (all []histories.Process) {
+	for _, k := range faultkind.Those(fits) {
+		all = append(all, k.Process())
+	}
+	return all
+}
+
 // modelsClock reports whether the evidence of a clock fault in h names a model, as it does for a real system.
 func modelsClock(h histories.History) bool {
-	process := nemesis.Clock.Process()
+	processes := processesOf(faultkind.Skews)
 	for i := range h.Len() {
 		var e struct{ Model string }
-		if h.Process(i) == process && json.Unmarshal(h.Value(i), &e) == nil && e.Model != "" {
+		if slices.Contains(processes, h.Process(i)) && json.Unmarshal(h.Value(i), &e) == nil && e.Model != "" {
 			return true
 		}
 	}
@@ -42,10 +51,10 @@ func modelsClock(h histories.History) bool {
 // ignoredWholeSyncs reports whether a power loss in h has hit a disk that does not detect sync and syncfs. The
 // agents of an earlier --binary have such disks, even if the run has asked for a later version.
 func ignoredWholeSyncs(h histories.History) bool {
-	process := nemesis.Power.Process()
+	processes := processesOf(faultkind.DropsUnsynced)
 	for i := range h.Len() {
 		var e nemesis.Evidence
-		if h.Process(i) == process && json.Unmarshal(h.Value(i), &e) == nil && e.Lost != nil && e.WholeSyncs == nil {
+		if slices.Contains(processes, h.Process(i)) && json.Unmarshal(h.Value(i), &e) == nil && e.Lost != nil && e.WholeSyncs == nil {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -14,7 +15,7 @@ import (
 // an error if the trial's faults are impossible in s.
 func (tr *Trial) Resolved(s system.System) error {
 	tr.System = &s
-	if tr.Script != nil || !slices.Contains(tr.kinds, nemesis.Corrupt) && !slices.Contains(tr.kinds, nemesis.Disk) {
+	if tr.Script != nil || !slices.ContainsFunc(tr.kinds, faultkind.NeedsFiles) {
 		return nil
 	}
 	tr.faults.Replicas = realsystem.Replicas(s)

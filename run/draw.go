@@ -29,7 +29,7 @@ import (
 func Draw(t targets.Target, m store.Manifest) store.Manifest {
 	d := drawing{seed: m.Seed, target: t}
 	m.Swarm, m.Flags = true, t.Stored(m.Flags)
-	if !slices.Contains(m.Nemesis, string(nemesis.Partition)) { // a drawn run applies groups of nodes only to partitions
+	if !slices.ContainsFunc(m.Nemesis, faultkind.Cuts) { // a drawn run applies groups of nodes only to partitions
 		m.Aim = cmp.Or(nemesis.ExplicitAim(m.Aim, m.Nemesis), m.Aim)
 	}
 	if m.Bug == "" {
@@ -238,11 +238,10 @@ func (d drawing) faults(m *store.Manifest) {
 // bothCrashes returns the drawn kinds of faults. If they have kill or power, it adds the other one
 // in half of the runs, provided that able has it. Some bugs need a kill and then a power loss.
 func (d drawing) bothCrashes(drawn, able []string) []string {
-	crash := func(k string) bool { return k == string(nemesis.Kill) || k == string(nemesis.Power) }
-	if !slices.ContainsFunc(drawn, crash) || d.rand("crashes").IntN(2) == 0 {
+	if !slices.ContainsFunc(drawn, faultkind.Crashes) || d.rand("crashes").IntN(2) == 0 {
 		return drawn
 	}
-	return slices.DeleteFunc(slices.Clone(able), func(k string) bool { return !crash(k) && !slices.Contains(drawn, k) })
+	return slices.DeleteFunc(slices.Clone(able), func(k string) bool { return !faultkind.Crashes(k) && !slices.Contains(drawn, k) })
 }
 
 // longOutages reports whether a run with these kinds of faults has long outages. Progress during a

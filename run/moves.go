@@ -3,13 +3,13 @@ package run
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/targets"
 )
 
-// moving are the kinds of faults that move keys between nodes, and the one that parts an old owner
+// moving reports whether faults of the kind move keys between nodes, or part an old owner
 // from a new one while routers reach both.
-var moving = []nemesis.Kind{nemesis.Membership, nemesis.Maintenance, nemesis.Partition}
+func moving(kind string) bool { return faultkind.Of(kind).Admin || faultkind.Cuts(kind) }
 
 // withMoves returns the kinds of faults of a run with long outages. If each key of the target has
 // one holder, it adds those of able that move keys. A hand-over waits only if it meets an outage.
@@ -18,6 +18,6 @@ func (d drawing) withMoves(drawn, able []string) []string {
 		return drawn
 	}
 	return slices.DeleteFunc(slices.Clone(able), func(k string) bool {
-		return !slices.Contains(moving, nemesis.Kind(k)) && !slices.Contains(drawn, k)
+		return !moving(k) && !slices.Contains(drawn, k)
 	})
 }

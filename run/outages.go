@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -40,14 +40,14 @@ func (d drawing) minorityOutages(plain, given store.Manifest) store.Manifest {
 	m.Outages, m.Interval, m.Budget = true, outageInterval, strconv.Itoa((m.Nodes-1)/2)
 
 	// Each kind needs its turn. So partitions remain, and one of the kinds that halt nodes.
-	halts := func(k string) bool { return nemesis.Kind(k).Disabling() && k != string(nemesis.Partition) }
+	halts := func(k string) bool { return faultkind.Of(k).Halts }
 	halting := slices.DeleteFunc(slices.Clone(m.Nemesis), func(k string) bool { return !halts(k) })
 	drawn := slices.DeleteFunc(slices.Clone(m.Nemesis), halts)
 	if len(halting) > 0 {
 		drawn = append(drawn, halting[r.IntN(len(halting))])
 	}
 	m.Nemesis = slices.DeleteFunc(slices.Clone(given.Nemesis), func(k string) bool {
-		return k != string(nemesis.Partition) && !slices.Contains(drawn, k)
+		return !faultkind.Cuts(k) && !slices.Contains(drawn, k)
 	})
 	m.Flags = given.Flags
 	m.Flags = d.flags(m) // guarantees depend on the faults

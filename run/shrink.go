@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/minimize"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -346,7 +347,7 @@ func (s *shrinker) shortenFaults() {
 			continue
 		}
 		f, err := nemesis.Decode(op)
-		if err != nil || f.Kind == nemesis.Partition {
+		if err != nil || faultkind.Cuts(f.Kind) {
 			continue
 		}
 		for k := 0; k < len(f.Targets) && len(f.Targets) > 1; {

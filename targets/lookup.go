@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/health"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -59,9 +60,9 @@ func (t Target) Guarantees(workload string, flags map[string]string, kinds []str
 			continue
 		}
 		for _, k := range kinds {
-			// The user who names a next version claims that it is compatible. An upgrade then asks no more than a shutdown.
-			likeStop := k == string(nemesis.Upgrade) && slices.Contains(p.Under, nemesis.Stop)
-			if !slices.Contains(p.Under, nemesis.Kind(k)) && !likeStop {
+			with := nemesis.Kind(faultkind.Of(k).PromisedWith)
+			implied := with != "" && slices.Contains(p.Under, with)
+			if !slices.Contains(p.Under, nemesis.Kind(k)) && !implied {
 				return nil
 			}
 		}

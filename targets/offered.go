@@ -3,6 +3,7 @@ package targets
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -14,7 +15,7 @@ func (t Target) Offered() []nemesis.Kind {
 	if t.System == nil {
 		return slices.DeleteFunc(slices.Clone(t.Faults), func(k nemesis.Kind) bool { return slices.Contains(nemesis.RealKinds, k) })
 	}
-	return sortedKinds(t.Faults, []nemesis.Kind{nemesis.Clock}, nemesis.RealKinds, requesting(t.Admin))
+	return sortedKinds(t.Faults, faultkind.Those(faultkind.Skews[nemesis.Kind]), nemesis.RealKinds, requesting(t.Admin))
 }
 
 // promisedBy returns the kinds of faults that a user's system promises to survive. The declaration

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -43,8 +44,8 @@ func (s *scene) diskEffect(f nemesis.Fault, i int) string {
 // lostName returns a clause about a name that the power loss of a group of nodes has undone, or "".
 // It prefers the nodes of the anomaly.
 func (s *scene) lostName(group []outage) string {
-	for _, iv := range s.line.Faults.OfKind(string(nemesis.Power)) {
-		if iv.InForce < 0 {
+	for _, iv := range s.line.Faults {
+		if !faultkind.DropsUnsynced(iv.Kind) || iv.InForce < 0 {
 			continue
 		}
 		e := decode[nemesis.Evidence](s.h.Value(iv.InForce))
@@ -70,8 +71,8 @@ func (s *scene) lostName(group []outage) string {
 func (s *scene) lostInOutage(group []outage) string {
 	var files []nemesis.LostFile
 	total := 0
-	for _, iv := range s.line.Faults.OfKind(string(nemesis.Power)) {
-		if iv.InForce < 0 {
+	for _, iv := range s.line.Faults {
+		if !faultkind.DropsUnsynced(iv.Kind) || iv.InForce < 0 {
 			continue
 		}
 		e := decode[nemesis.Evidence](s.h.Value(iv.InForce))

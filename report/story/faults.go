@@ -116,11 +116,11 @@ func (s *scene) injected() (all []disturbance) {
 		if toldAsDamage(iv) || f.Kind == nemesis.Upgrade && iv.Verified {
 			continue
 		}
-		d.mild = !iv.Verified || f.Kind != nemesis.Partition && f.Kind != nemesis.Pause && !faultkind.Of(f.Kind).Connections
+		d.mild = !iv.Verified || !faultkind.Cuts(f.Kind) && !faultkind.Suspends(f.Kind) && !faultkind.Of(f.Kind).Connections
 		if f.Kind == nemesis.Disk && iv.Verified {
 			d.mild, d.lasting = f.Params.Shape == diskfault.Slow, diskfault.Fails(f.Params.Shape)
 		}
-		if f.Kind == nemesis.Maintenance && iv.Verified { // an event rather than a period
+		if faultkind.Maintains(f.Kind) && iv.Verified { // an event rather than a period
 			d.to, d.mild = iv.InForce, false
 			if named := decode[string](f.Params.Value); s.known[named] { // such as the node to replace
 				d.nodes = append(d.nodes, named)
@@ -148,7 +148,7 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 		return fmt.Sprintf("a %s fault was requested%s %s, but not verified", clip(iv.Kind, 30), on, s.at(iv.Inject))
 	}
 	// Roles are those at the first time that is told. A fault may end a role before it is verified.
-	ended := f.Kind == nemesis.Membership || slices.ContainsFunc(victims(f), func(n string) bool {
+	ended := faultkind.Removes(f.Kind) || slices.ContainsFunc(victims(f), func(n string) bool {
 		return s.roleAt(n, iv.Inject).leads() && !s.roleAt(n, iv.InForce).leads()
 	})
 	late := !s.matters(iv.InForce) || iv.Cure >= 0 && iv.Cure < iv.InForce
@@ -166,7 +166,7 @@ func (s *scene) fault(f nemesis.Fault, iv timeline.Fault) string {
 	}
 	early := slices.ContainsFunc(s.ops, func(i int) bool { return iv.Inject < i && i < iv.InForce })
 	switch {
-	case f.Kind == nemesis.Maintenance:
+	case faultkind.Maintains(f.Kind):
 		return what + " " + s.at(iv.Inject)
 	case late:
 		return fmt.Sprintf("%s (injected %s, verified %s)", what, s.at(iv.Inject), s.at(iv.InForce))

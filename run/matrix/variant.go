@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/compare"
@@ -160,9 +161,9 @@ func columns(kinds []nemesis.Kind) []compare.Column {
 	for _, k := range nemesis.Kinds {
 		switch {
 		case !slices.Contains(kinds, k):
-		case k == nemesis.Partition:
+		case faultkind.Cuts(k):
 			for _, s := range shapes {
-				all = append(all, compare.Column{Name: "partition " + s.name, Kind: string(k), Shape: s.name})
+				all = append(all, compare.Column{Name: string(k) + " " + s.name, Kind: string(k), Shape: s.name})
 			}
 		default:
 			all = append(all, compare.Column{Name: string(k), Kind: string(k)})

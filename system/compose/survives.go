@@ -3,6 +3,7 @@ package compose
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -13,7 +14,7 @@ func (v setting) survived() []string {
 	for _, name := range kinds {
 		k, err := nemesis.ParseKind(name)
 		v.want(err == nil, "kinds of faults, such as [clock, disk, corrupt], but there is no fault "+name)
-		v.want(!slices.Contains([]nemesis.Kind{nemesis.Membership, nemesis.Maintenance}, k),
+		v.want(!faultkind.Of(k).Admin,
 			"a list without "+name+", which the commands in x-torture.members or x-torture.admin already promise")
 		v.want(k != nemesis.Upgrade, "a list without upgrade. Name the next version in x-torture.upgrade instead")
 	}

@@ -27,13 +27,14 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ s
 		return m, "", nil
 	}
 	// A budget that the user has not raised must not let a corruption destroy the only copy of some data.
-	if i := slices.Index(m.Nemesis, string(nemesis.Corrupt)); i >= 0 {
+	if i := slices.IndexFunc(m.Nemesis, faultkind.Damages); i >= 0 {
+		kind := m.Nemesis[i]
 		if named {
-			return m, "", errors.New("--nemesis corrupt damages a minority of the nodes, so it needs 3 or more. Add nodes, or pass --budget all to damage one node although its data may have no other copy")
+			return m, "", errors.New("--nemesis " + kind + " damages a minority of the nodes, so it needs 3 or more. Add nodes, or pass --budget all to damage one node although its data may have no other copy")
 		}
 		m.Nemesis = slices.Delete(slices.Clone(m.Nemesis), i, i+1)
 		m, note, err = fitToCluster(m, named, mayHaltSingle, application)
-		return m, strings.TrimSuffix("the run goes without corrupt, which needs 3 nodes or --budget all. "+note, ". "), err
+		return m, strings.TrimSuffix("the run goes without "+kind+", which needs 3 nodes or --budget all. "+note, ". "), err
 	}
 	if m.Nodes == 1 && mayHaltSingle {
 		m.Budget, m.Nemesis = "all", slices.DeleteFunc(m.Nemesis, func(k string) bool { return !named && !suitsSingleNode(nemesis.Kind(k)) })
@@ -45,7 +46,7 @@ func fitToCluster(m store.Manifest, named, mayHaltSingle, application bool) (_ s
 	harmful := func(kind string) bool {
 		k := nemesis.Kind(kind)
 		if m.Nodes == 1 {
-			return k != nemesis.Clock
+			return !faultkind.Skews(k)
 		}
 		return nemesis.Plan{Kinds: []nemesis.Kind{k}, Interval: 1, Cluster: nemesis.Cluster{Nodes: []string{"n1", "n2"}}}.Validate() != nil
 	}
@@ -77,5 +78,5 @@ func halts(k nemesis.Kind) bool { return faultkind.Of(k).Stops() }
 // suitsSingleNode reports whether faults of kind k test a user's system that has only one node.
 func suitsSingleNode(k nemesis.Kind) bool {
 	traits := faultkind.Of(k)
-	return !traits.Links && !traits.Clients && k != nemesis.Membership
+	return !traits.Links && !traits.Clients && !faultkind.Removes(k)
 }

@@ -57,7 +57,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 		return m, "", fmt.Errorf("--nemesis: %w", err)
 	}
 	if t.System != nil && open("nemesis") && s.Nemesis == "all" { // with all kinds at once, three nodes rarely have a quorum
-		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return k != nemesis.Partition && !halts(k) })
+		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return !faultkind.Cuts(k) && !halts(k) })
 	}
 	if m.Sequence != "" && (open("nemesis") || s.Nemesis == "all") { // a sequence may need kinds that are no default, such as maintenance
 		kinds, _ = nemesis.ParseKinds(s.PromisedFaults(t, place), place.Faults(t))
@@ -69,7 +69,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	m.Nemesis = names(kinds)
 	if !s.Given("budget") && s.Schedule == "" {
 		application := realsystem.Dependencies(s.declared.System) != nil
-		mayHaltSingle := !targetkind.Of(m).KnownTolerance || t.System != nil && s.draws() || slices.Contains(kinds, nemesis.Upgrade)
+		mayHaltSingle := !targetkind.Of(m).KnownTolerance || t.System != nil && s.draws() || slices.ContainsFunc(kinds, faultkind.HasSteps)
 		m, note, err = fitToCluster(m, s.Nemesis != "all" && !open("nemesis"), mayHaltSingle, application)
 	}
 	if m.Aim != "" && onlyUpgrades(m) {
@@ -81,8 +81,8 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	return m, note, err
 }
 
-// withUpgrade returns the kinds of faults, with upgrade if --upgrade is given. Beside an upgrade, corrupt stays only if the
-// user has named it: a node may refuse a damaged file for good, and could then never be upgraded.
+// withUpgrade returns the kinds of faults, with upgrade if --upgrade is given. Beside a fault of several steps, corrupt stays only
+// if the user has named it. A node may refuse a damaged file for good, and could then never take its step.
 func (s Spec) withUpgrade(kinds []nemesis.Kind) ([]nemesis.Kind, error) {
 	if len(s.System.Upgrades) > 0 && s.Base.Sequence != "" {
 		return nil, errors.New("--upgrade and --sequence: a sequence leaves no room for the steps of an upgrade. Leave one of the flags out")
@@ -90,8 +90,8 @@ func (s Spec) withUpgrade(kinds []nemesis.Kind) ([]nemesis.Kind, error) {
 	if len(s.System.Upgrades) > 0 && !slices.Contains(kinds, nemesis.Upgrade) {
 		kinds = append(kinds, nemesis.Upgrade)
 	}
-	if named := s.Given("nemesis") && s.Nemesis != "all"; !named && slices.Contains(kinds, nemesis.Upgrade) {
-		kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool { return k == nemesis.Corrupt })
+	if named := s.Given("nemesis") && s.Nemesis != "all"; !named && slices.ContainsFunc(kinds, faultkind.HasSteps) {
+		kinds = slices.DeleteFunc(kinds, faultkind.Damages)
 	}
 	return kinds, nil
 }
@@ -114,14 +114,15 @@ func checkBounds(m store.Manifest) error {
 }
 
 // PromisedFaults returns the value of --nemesis with all kinds that the system t promises to survive.
-// Faults of connections and upgrades are among them only if t.Faults has them.
+// Faults of connections, and those that are promised with another kind, are among them only if t.Faults has them.
 func (s Spec) PromisedFaults(t targets.Target, place run.Place) string {
 	declared := t.Faults
 	t.Faults = t.Offered()
 	workload, _, _ := strings.Cut(s.Base.Workload, ",")
 	kinds := place.Promised(t, store.Manifest{Workload: workload, Model: s.Base.Model, Flags: t.Stored(s.Modes)})
 	kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool {
-		return (faultkind.Of(k).Connections || k == nemesis.Upgrade) && !slices.Contains(declared, k)
+		traits := faultkind.Of(k)
+		return (traits.Connections || traits.PromisedWith != "") && !slices.Contains(declared, k)
 	})
 	return cmp.Or(strings.Join(names(kinds), ","), "all")
 }

@@ -87,6 +87,7 @@ var table = []Traits{{
 	Help: "some messages reset their TCP connection instead of arriving",
 	Noun: "connection resets", Effect: "{connections} were reset at {some messages}",
 }, {
+	// The user who names a next version claims that it is compatible. An upgrade then asks no more than a shutdown.
 	Name: "upgrade", Halts: true, Ends: true, Graceful: true, Lasts: true, Steps: true, RealOnly: true, PromisedWith: "stop", Colour: "#2f8f9d",
 	Help: "one node after the other is shut down, and starts in its next version",
 	Noun: "a rolling upgrade",

@@ -39,7 +39,7 @@ func (p *Plan) surveys() (all []lead) {
 		rest := min(kindsMax-first, len(mild))
 		kinds := slices.Concat(disabling[:first], mild[:rest])
 		disabling, mild = disabling[first:], mild[rest:]
-		all = append(all, lead{survey: true, needs: kinds[0], only: kinds, aim: atOne, brief: true, rots: kinds[0] == nemesis.Corrupt})
+		all = append(all, lead{survey: true, needs: kinds[0], only: kinds, aim: atOne, brief: true, rots: faultkind.Damages(kinds[0])})
 	}
 	return all
 }
@@ -92,7 +92,7 @@ func (p *Plan) wantedFaults() (all []hunts.Fault) {
 			continue
 		}
 		for _, role := range roles {
-			needsData := traits.Files || kind == string(nemesis.Power)
+			needsData := traits.Files || traits.DropsUnsynced
 			if (!traits.Clients || takesClients(role)) && (!needsData || hasData(role)) {
 				all = append(all, hunts.Fault{Kind: kind, At: role})
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/faults/sequence"
@@ -118,13 +119,13 @@ var allLeads = []lead{
 }
 
 // adapt returns l for the target and the given settings, and reports whether they allow it. A planted
-// bug has faults of its own. A sequence leaves no room for the steps of an upgrade.
+// bug has faults of its own. A sequence leaves no room for a fault of several steps.
 func (p *Plan) adapt(l lead) (lead, bool) {
 	has := func(k nemesis.Kind) bool { return slices.Contains(p.given.Nemesis, string(k)) }
 	lacksKind := slices.ContainsFunc(l.only, func(k nemesis.Kind) bool { return !has(k) })
 	lacksVariant := l.variants != nil && len(p.workloadsWith(l.variants, p.given)) == 0
 	lacksModel := l.strict && (p.given.Writeback != "" || !slices.Contains(p.target.Writebacks, system.WritebackStrict))
-	if lacksKind || lacksVariant || lacksModel || l.sequence != "" && has(nemesis.Upgrade) {
+	if lacksKind || lacksVariant || lacksModel || l.sequence != "" && slices.ContainsFunc(p.given.Nemesis, faultkind.HasSteps) {
 		return l, false
 	}
 	if l.sequence != "" || p.given.Sequence != "" {
@@ -209,7 +210,7 @@ func (p *Plan) follow(l lead, seed uint64) store.Manifest {
 		}
 		return m
 	}
-	m.Nemesis = p.givenKinds(append([]nemesis.Kind{l.needs, l.helps, nemesis.Upgrade}, l.only...)...)
+	m.Nemesis = p.givenKinds(slices.Concat([]nemesis.Kind{l.needs, l.helps}, l.only, faultkind.Those(faultkind.HasSteps[nemesis.Kind]))...)
 	if m.Aim = cmp.Or(m.Aim, l.aim); l.stopsAll() {
 		m.Budget = atAll
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/nemesis"
@@ -53,7 +54,7 @@ func NewPlan(t targets.Target, variables Variables, given store.Manifest, steady
 			return nil, err
 		}
 	}
-	if slices.Contains(given.Nemesis, string(nemesis.Partition)) {
+	if slices.ContainsFunc(given.Nemesis, faultkind.Cuts) {
 		p.check = func(m store.Manifest) error { // a run without partitions would apply their groups to other kinds
 			m.Aim = nemesis.ExplicitAim(m.Aim, given.Nemesis)
 			return check(m)
@@ -188,7 +189,7 @@ func (p *Plan) free(seed uint64, r *rand.Rand) store.Manifest {
 	bug, _ := p.target.Bug(m.Bug)
 	order, drawn := r.Perm(len(p.given.Nemesis)), 1+r.IntN(kindsMax)
 	for i, k := range p.given.Nemesis {
-		needed := slices.Contains(bug.Under, nemesis.Kind(k)) || nemesis.Aims(m.Aim, nemesis.Kind(k)) || nemesis.Kind(k) == nemesis.Upgrade
+		needed := slices.Contains(bug.Under, nemesis.Kind(k)) || nemesis.Aims(m.Aim, nemesis.Kind(k)) || faultkind.HasSteps(k)
 		if needed || order[i] < drawn {
 			m.Nemesis = append(m.Nemesis, k)
 		}
@@ -201,7 +202,7 @@ func (p *Plan) free(seed uint64, r *rand.Rand) store.Manifest {
 	case n == 1 && onlyCrashes && p.mayStopAll():
 		m.Aim, m.Budget = atAll, atAll
 	}
-	crashes := slices.Contains(m.Nemesis, string(nemesis.Kill)) || slices.Contains(m.Nemesis, string(nemesis.Power))
+	crashes := slices.ContainsFunc(m.Nemesis, faultkind.Crashes)
 	if r.IntN(3) == 0 && m.Triggers == nil && crashes && p.ownsDisks() {
 		m.Triggers = []string{nemesis.OnDisk}
 	}
@@ -216,7 +217,7 @@ func (p *Plan) mayStopAll() bool {
 
 // ownsDisks reports whether torture may mount its own disks, as crash points need. It does for a power loss.
 func (p *Plan) ownsDisks() bool {
-	return p.real && slices.Contains(p.given.Nemesis, string(nemesis.Power))
+	return p.real && slices.ContainsFunc(p.given.Nemesis, faultkind.DropsUnsynced)
 }
 
 // The main phase of a run. It goes on after timeLimit while too few operations have succeeded.
@@ -244,7 +245,7 @@ func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) sto
 		m = p.withRequests(m, l, source(seed, "requests", 0))
 	}
 	switch {
-	case !slices.Contains(m.Nemesis, string(nemesis.Power)):
+	case !slices.ContainsFunc(m.Nemesis, faultkind.DropsUnsynced):
 		m.Writeback = ""
 	case m.Writeback == "" && p.real:
 		m.Writeback = string(pick(r, p.writebacks()...))
@@ -260,7 +261,7 @@ func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) sto
 		if p.real && l.long {
 			m.TimeLimit *= 2
 		}
-		if slices.Contains(m.Nemesis, string(nemesis.Upgrade)) { // the faults need time in each phase, and each step restarts a node
+		if slices.ContainsFunc(m.Nemesis, faultkind.HasSteps) { // the faults need time in each phase, and each step restarts a node
 			m.TimeLimit, m.TimeLimitMax = m.TimeLimit+timeLimit/2, 3*m.TimeLimitMax
 		}
 	}

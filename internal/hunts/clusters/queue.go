@@ -148,7 +148,7 @@ const urgentTries = 6
 // isUrgent reports whether l aims at a missing checksum that earlier runs have suggested. The urgency ends once an anomaly
 // has followed a corruption, since that find may be the defect. A correct system that repairs or ignores a flipped bit gets these runs too.
 func (q *Queue) isUrgent(l *lane) bool {
-	return l.lead.defect == workload.UnnoticedDamage && q.toleratedFlip && !q.harmful[nemesis.Corrupt] && l.tries < urgentTries
+	return l.lead.defect == workload.UnnoticedDamage && q.toleratedFlip && !q.harmful[l.lead.needs] && l.tries < urgentTries
 }
 
 // byPosition sorts lanes by their next seeds, and returns them.

@@ -141,7 +141,7 @@ func (p *Plan) fitFaults(usual int) bool {
 	hadFaults, offered := len(m.Nemesis) > 0, p.target.Offered()
 	m.Nemesis = slices.DeleteFunc(slices.Clone(m.Nemesis), func(name string) bool {
 		k := nemesis.Kind(name)
-		return size < nodesFor(k) || !slices.Contains(offered, k) || k == nemesis.Maintenance && !hasMaintenance
+		return size < nodesFor(k) || !slices.Contains(offered, k) || faultkind.Maintains(k) && !hasMaintenance
 	})
 	switch size {
 	case 1:
@@ -156,7 +156,7 @@ func (p *Plan) fitFaults(usual int) bool {
 // nodesFor returns the least number of nodes that faults of kind k can test.
 func nodesFor(k nemesis.Kind) int {
 	switch traits := faultkind.Of(k); {
-	case k == nemesis.Membership, k == nemesis.Corrupt:
+	case faultkind.Removes(k), traits.Damages:
 		return replicated
 	case traits.Links, traits.Clients:
 		return 2
@@ -246,7 +246,7 @@ func (p *Plan) clients(m store.Manifest, r *rand.Rand) int {
 // Half of the runs with power losses get 1, 2 or 5 ms, and a fifth of the others.
 func (p *Plan) syncTime(m store.Manifest, r *rand.Rand) time.Duration {
 	share := 0.2
-	if slices.Contains(m.Nemesis, string(nemesis.Power)) {
+	if slices.ContainsFunc(m.Nemesis, faultkind.DropsUnsynced) {
 		share = 0.5
 	}
 	if !p.ownsDisks() || r.Float64() >= share {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -23,7 +22,7 @@ type cut struct {
 
 func (e *evidence) findCuts() (all []cut) {
 	bypassed := map[string]bool{}
-	for _, f := range e.verified(nemesis.Partition) {
+	for _, f := range e.verifiedIf(faultkind.Cuts) {
 		for _, node := range e.Nodes {
 			reached := slices.DeleteFunc(slices.Clone(e.Nodes), func(peer string) bool { return f.spec.ActsOn(node, peer) || f.spec.ActsOn(peer, node) })
 			from, to := e.ableToAnswer(f, node)
@@ -224,7 +223,7 @@ func (e *evidence) pausedAnswers() (bool, string) {
 		return false, ""
 	}
 	return e.bySymptom(staleReads|loneWrites, "--nemesis pause "+e.aim()+" --interval 10s", func() bool {
-		return slices.ContainsFunc(e.verified(nemesis.Pause), func(f fault) bool {
+		return slices.ContainsFunc(e.verifiedIf(faultkind.Suspends), func(f fault) bool {
 			return slices.ContainsFunc(f.spec.Targets, func(node string) bool { return e.inCharge(node, f.Inject) && e.askedOnWaking(f, node) })
 		})
 	})
@@ -253,7 +252,7 @@ func (e *evidence) askedOnWaking(pause fault, node string) bool {
 // wallClockLeases needs a lease that matters while a clock is wrong: that of a contended lock, or that
 // under which a cut-off node may answer reads.
 func (e *evidence) wallClockLeases() (bool, string) {
-	clocks := e.verified(nemesis.Clock)
+	clocks := e.verifiedIf(faultkind.Skews)
 	if slices.Contains(e.traits.defects, doubleGrants) {
 		return slices.ContainsFunc(clocks, func(f fault) bool {
 			return e.anyOp(f.InForce, f.Cure, histories.Fail, func(i int) bool {

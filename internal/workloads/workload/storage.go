@@ -8,23 +8,30 @@ import (
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/data/corruption"
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 
 // outages are the kinds of faults that end a node's process.
-var outages = []nemesis.Kind{nemesis.Kill, nemesis.Stop, nemesis.Power}
+var outages = faultkind.Those(faultkind.Restarts[nemesis.Kind])
+
+// verifiedIf returns the verified faults of the kinds for which fits is true.
+func (e *evidence) verifiedIf(fits func(nemesis.Kind) bool) []fault {
+	return e.verified(faultkind.Those(fits)...)
+}
 
 func (e *evidence) noRestart() (bool, string) {
-	return e.restartAfter(e.verified(nemesis.Kill, nemesis.Power), "--nemesis kill")
+	return e.restartAfter(e.verifiedIf(faultkind.Crashes), "--nemesis kill")
 }
 
 func (e *evidence) badShutdown() (bool, string) {
-	return e.restartAfter(e.verified(nemesis.Stop), longer)
+	shutsDown := func(k nemesis.Kind) bool { return faultkind.Restarts(k) && faultkind.Of(k).Graceful }
+	return e.restartAfter(e.verifiedIf(shutsDown), longer)
 }
 
 func (e *evidence) tornFiles() (bool, string) {
-	atPoints := slices.DeleteFunc(e.verified(nemesis.Kill, nemesis.Power), func(f fault) bool { return !f.struck() })
+	atPoints := slices.DeleteFunc(e.verifiedIf(faultkind.Crashes), func(f fault) bool { return !f.struck() })
 	return e.restartAfter(atPoints, "--nemesis kill,power --trigger disk")
 }
 
@@ -45,7 +52,7 @@ func (e *evidence) memoryOnly() (bool, string) {
 }
 
 func (e *evidence) noSync() (bool, string) {
-	return e.lossOfUnsynced(e.verified(nemesis.Power), "--nemesis power --aim all --budget all")
+	return e.lossOfUnsynced(e.verifiedIf(faultkind.DropsUnsynced), "--nemesis power --aim all --budget all")
 }
 
 // lossOfUnsynced is lossOfAll for power losses. One that follows a sync of a whole disk does not count: any process on
@@ -61,7 +68,7 @@ func (e *evidence) lossOfUnsynced(losses []fault, advice string) (bool, string) 
 
 // lateSync needs a power loss that holds up a sync. At random times, it rarely falls between an answer and its sync.
 func (e *evidence) lateSync() (bool, string) {
-	beforeSync := slices.DeleteFunc(e.verified(nemesis.Power), func(f fault) bool {
+	beforeSync := slices.DeleteFunc(e.verifiedIf(faultkind.DropsUnsynced), func(f fault) bool {
 		return !f.struck() || f.seen.Point.Call != "sync" || f.seen.Point.Side != "before"
 	})
 	return e.lossOfUnsynced(beforeSync, "--nemesis power --aim all --budget all --trigger disk")
@@ -157,5 +164,5 @@ func (e *evidence) unnoticedDamage() (bool, string) {
 		})
 	}
 	advice := longer + " with --nemesis corrupt " + e.aim() // the shapes take turns, so a short run may have no flip
-	return e.bySymptom(lostWrites, advice, func() bool { return slices.ContainsFunc(e.verified(nemesis.Corrupt), exposes) })
+	return e.bySymptom(lostWrites, advice, func() bool { return slices.ContainsFunc(e.verifiedIf(faultkind.Damages), exposes) })
 }

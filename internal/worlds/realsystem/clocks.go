@@ -6,16 +6,17 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// clockFaults returns the faults of kind clock that a script injects.
+// clockFaults returns the faults of clocks that a script injects.
 func clockFaults(script []histories.Op) (all []nemesis.Fault) {
 	for _, op := range script {
 		if !op.Process.Nemesis() || op.F != histories.Inject {
 			continue
 		}
-		if f, err := nemesis.Decode(op); err == nil && f.Kind == nemesis.Clock {
+		if f, err := nemesis.Decode(op); err == nil && faultkind.Skews(f.Kind) {
 			all = append(all, f)
 		}
 	}
@@ -24,7 +25,7 @@ func clockFaults(script []histories.Op) (all []nemesis.Fault) {
 
 // ShiftsClocks reports whether a run with these kinds of faults and this script may shift a clock.
 func ShiftsClocks(kinds []string, script []histories.Op) bool {
-	return slices.Contains(kinds, string(nemesis.Clock)) || len(clockFaults(script)) > 0
+	return slices.ContainsFunc(kinds, faultkind.Skews) || len(clockFaults(script)) > 0
 }
 
 // CheckClocks returns an error for each fault of the script that the clock of a real system cannot have.

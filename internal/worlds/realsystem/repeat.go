@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -30,7 +31,7 @@ func WithOnly(m store.Manifest, script []histories.Op) store.Manifest {
 		}
 	}
 	m.Nemesis = slices.Compact(slices.Sorted(slices.Values(m.Nemesis)))
-	if !slices.Contains(m.Nemesis, string(nemesis.Power)) {
+	if !slices.ContainsFunc(m.Nemesis, faultkind.DropsUnsynced) {
 		m.Writeback = ""
 	}
 	if !m.Schedule {

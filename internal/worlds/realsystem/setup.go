@@ -84,11 +84,11 @@ func Route(t targets.Target, w targets.Workload, s system.System) (targets.Targe
 // returns "" if the run does not need torture's own disks. asked is the user's choice; "" stands for
 // the default. slowSyncs is true if the run sets the time of a sync.
 func Writeback(asked string, slowSyncs bool, kinds []nemesis.Kind, triggers []nemesis.Trigger) (string, error) {
-	mounting := slices.DeleteFunc(slices.Clone(kinds), func(k nemesis.Kind) bool { return k == nemesis.Corrupt }) // it works on plain volumes
+	mounting := slices.DeleteFunc(slices.Clone(kinds), faultkind.Damages) // damage to a file works on plain volumes
 	mounts := slowSyncs || needsDisks(mounting, triggers) != ""
 	model := cmp.Or(system.Writeback(asked), system.Writebacks[0])
 	switch chosen := asked != "" && (!mounts || model != system.Writebacks[0]); { // a stored run names the default
-	case chosen && !slices.Contains(kinds, nemesis.Power):
+	case chosen && !slices.ContainsFunc(kinds, faultkind.DropsUnsynced):
 		return asked, errors.New("--writeback matters only in a power loss: add power to --nemesis")
 	case !mounts:
 		return "", nil
@@ -102,7 +102,7 @@ func Writeback(asked string, slowSyncs bool, kinds []nemesis.Kind, triggers []ne
 // or "" if there is none.
 func needsDisks(kinds []nemesis.Kind, triggers []nemesis.Trigger) string {
 	for _, k := range kinds {
-		if k == nemesis.Power || faultkind.Of(k).Files {
+		if faultkind.DropsUnsynced(k) || faultkind.NeedsFiles(k) {
 			return "the fault " + string(k)
 		}
 	}
