@@ -53,13 +53,12 @@ func (ls leases) holders(f nemesis.Fault, node string) (ids []string) {
 // at node. Either they keep the node from answering, or they had the same effect before
 // f was injected.
 func (ls leases) hidden(f nemesis.Fault, node string) (ids []string) {
-	own := ls.find(f.ID)
+	own, traits := ls.find(f.ID), faultkind.Of(f.Kind)
 	for i, l := range ls {
 		down := ledger.TakesDown(l.Kind)
-		var hides bool
+		// An earlier outage hides the end of a process, but not what a fault does to its data.
+		hides := traits.Ends && !traits.DropsUnsynced && !traits.Damages && down && i < own
 		switch f.Kind {
-		case nemesis.Kill, nemesis.Stop: // power still loses what was not synced
-			hides = down && i < own
 		case nemesis.Pause:
 			hides = down || l.Kind == f.Kind && i < own
 		case nemesis.Client, nemesis.Disk:

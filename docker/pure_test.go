@@ -132,7 +132,8 @@ func TestHidden(t *testing.T) {
 	}
 	jump := fault("jump", nemesis.Clock, nemesis.Params{Shape: "jump", Offset: 100 * ms}, "n1")
 	kill, stop, power, pause := on(nemesis.Kill, "kill", "n1"), on(nemesis.Stop, "stop", "n1"), on(nemesis.Power, "power", "n1"), on(nemesis.Pause, "pause", "n1")
-	client := on(nemesis.Client, "client", "n1")
+	client, corrupt := on(nemesis.Client, "client", "n1"), on(nemesis.Corrupt, "corrupt", "n1")
+	restart := fault("restart", nemesis.Upgrade, nemesis.Params{Shape: "restart"}, "n1")
 	again := func(f nemesis.Fault) nemesis.Fault { f.ID += "2"; return f }
 	for _, c := range []struct {
 		fault  nemesis.Fault
@@ -144,6 +145,10 @@ func TestHidden(t *testing.T) {
 		{stop, leases{power, stop}, "power"},
 		{kill, leases{pause, kill}, ""},
 		{power, leases{kill, power}, ""},
+		{corrupt, leases{kill, corrupt}, ""},
+		{restart, leases{kill, restart}, "kill"},
+		{restart, leases{restart, kill}, ""},
+		{restart, leases{pause, restart}, ""},
 		{pause, leases{pause, kill}, "kill"},
 		{again(pause), leases{pause, again(pause)}, "pause"},
 		{again(client), leases{client, again(client)}, "client"},
