@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 var (
@@ -106,7 +108,7 @@ const commonWords = `password passwords secret secrets example changeme default 
 	postgres postgresql mariadb mongodb rabbitmq cassandra elasticsearch clickhouse zookeeper minioadmin keycloak 1234567890
 	timeout mismatch not-leader not sent object-gone key-in-use compacted absent unavailable unsupported
 	connection refused: the node stays down with a damaged file
-	partition bandwidth duplicate reorder membership maintenance corrupt reply-loss blackhole upgrade migrate restart version external supervised removed
+	migrate restart version external supervised removed
 	snapshot invalid unknown vacuous complete interrupted failed the client is broken no answer from the client program
 	aborted not-holder deadlock serialization-failure unreachable deadline exceeded timed out not answer not seen hidden by within`
 
@@ -117,5 +119,7 @@ func isCommon(value string, public []string) bool {
 		return true
 	}
 	repeatsOneByte := strings.Trim(value, value[:1]) == ""
-	return repeatsOneByte || strings.Contains(commonWords, strings.ToLower(value)) || slices.ContainsFunc(public, within)
+	// Checkers read the kind of each fault that a nemesis injects, and each such kind has a line of help.
+	inKind := func(t faultkind.Traits) bool { return t.Help != "" && strings.Contains(t.Name, strings.ToLower(value)) }
+	return repeatsOneByte || strings.Contains(commonWords, strings.ToLower(value)) || slices.ContainsFunc(faultkind.All(), inKind) || slices.ContainsFunc(public, within)
 }
