@@ -8,11 +8,11 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/internal/workloads/canary"
 	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -111,7 +111,7 @@ func (r *earlyRecovery) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.T
 		final = r.final
 		// Before the heal, the checker judges no node's recovery, so the final operations need no recovery time. A change
 		// of membership is the exception, since it may stay in force.
-		if r.canaries.Faulty() && !slices.Contains(tr.kinds, nemesis.Membership) {
+		if r.canaries.Faulty() && !slices.ContainsFunc(tr.kinds, faultkind.Removes) {
 			from = from.Add(-tr.Manifest.Recovery)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/judge/recovery"
@@ -337,7 +338,7 @@ func (tr *Trial) Simulated() *sim.World {
 		Members: tr.Target.Members, Far: tr.Far(), Sabotage: tr.Sabotage,
 		NewLeaders: slices.Contains(tr.triggers, nemesis.Trigger{On: nemesis.OnLeader}),
 	}
-	if t := tr.Target; t.WriteAhead && slices.Contains(tr.kinds, nemesis.Power) { // otherwise every write is as good as durable
+	if t := tr.Target; t.WriteAhead && slices.ContainsFunc(tr.kinds, faultkind.DropsUnsynced) { // otherwise every write is as good as durable
 		cfg.MustSync = func(c node.Change) bool { return c.Kind == node.NoteChange || t.Lazy == nil || !t.Lazy(c) }
 	}
 	if c := tr.Manifest.Conditions; c != nil {

@@ -3,8 +3,8 @@ package run
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -26,8 +26,8 @@ func (s realSystem) unpromised() (faults []string) {
 		switch {
 		case !slices.Contains(promised, k):
 			faults = append(faults, string(k))
-		case k == nemesis.Power && t.Writebacks != nil && !slices.Contains(t.Writebacks, system.Writeback(m.Writeback)):
-			faults = append(faults, "power with --writeback "+m.Writeback)
+		case faultkind.DropsUnsynced(k) && t.Writebacks != nil && !slices.Contains(t.Writebacks, system.Writeback(m.Writeback)):
+			faults = append(faults, string(k)+" with --writeback "+m.Writeback)
 		}
 	}
 	return faults

@@ -16,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/nemesis"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/compare"
@@ -130,7 +130,7 @@ func simulateHere(ctx context.Context, c *conduct.Conductor, request Request, ev
 	res.Ops, res.Stuck = h.Len(), stuck != ""
 	if !res.Stuck { // else the world is not ours to ask
 		res.Steps, res.Virtual = w.Steps(), w.Now().Duration()
-		if slices.Contains(tr.Manifest.Nemesis, string(nemesis.Kill)) || slices.Contains(tr.Manifest.Nemesis, string(nemesis.Power)) {
+		if slices.ContainsFunc(tr.Manifest.Nemesis, faultkind.Crashes) {
 			res.Gaps = w.Gaps()
 		}
 	}

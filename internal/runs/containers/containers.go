@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/internal/data/worldkind"
@@ -103,7 +104,7 @@ func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.
 			AskAll:    targetkind.Of(m).UserDeclared, // a wrong guess or declaration may have made a node of a helper
 			Writeback: system.Writeback(diskfault.Versioned(m.Writeback, m.DiskVersion)),
 			SyncTime:  m.SyncTime,
-			Corrupt:   slices.Contains(m.Nemesis, string(nemesis.Corrupt)),
+			Corrupt:   slices.ContainsFunc(m.Nemesis, faultkind.Damages),
 			Clocks:    realsystem.ShiftsClocks(m.Nemesis, tr.Script),
 
 			Connections: realsystem.TapsConnections(m.Nemesis, tr.Script, tr.Triggers()),
