@@ -8,9 +8,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
 	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/workloads/registers"
-	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 )
@@ -18,7 +18,7 @@ import (
 // SystemFaults are the kinds of faults that any system is expected to survive. Faults of clocks
 // and files are not among them, since many correct systems promise nothing under those. The slice
 // must not be changed.
-var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), func(k nemesis.Kind) bool { return k == nemesis.Clock })
+var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), faultkind.Skews)
 
 // EventualSet names the only workload of OfSystem that allows stale reads.
 const EventualSet = "eventual-set"

@@ -263,7 +263,7 @@ func keepServing(m store.Manifest, overloaded bool) []tip {
 		return []tip{{text: spare + ", or --aim all --budget all: then operations after a restart count"}}
 	case exceedsMinority(m) && m.Aim != "one" && m.Nodes > 2:
 		return []tip{{smaller + ", so that enough nodes are left to answer", "budget", "minority"}}
-	case m.Aim == "" && m.Nodes > 2 && injectsAny(m, nemesis.Kill, nemesis.Power, nemesis.Stop): // a brief restart is outside of the budget
+	case m.Aim == "" && m.Nodes > 2 && slices.ContainsFunc(m.Nemesis, faultkind.Restarts): // a brief restart is outside of the budget
 		return []tip{{"--aim one, so that each fault hits a single node and more operations succeed", "aim", "one"}}
 	case overloaded: // the advice is fewer nodes
 		return nil

@@ -108,7 +108,7 @@ func (e *evidence) dualWrite() (bool, string) {
 
 // blindRedelivery needs an effect during a fault that lets a request arrive, and its reply be lost or late.
 func (e *evidence) blindRedelivery() (bool, string) {
-	return e.deliveredUnder("--nemesis reply-loss", func(k nemesis.Kind, t faultkind.Traits) bool { return t.Connections || k == nemesis.Pause })
+	return e.deliveredUnder("--nemesis reply-loss", func(k nemesis.Kind, t faultkind.Traits) bool { return t.Connections || faultkind.Suspends(k) })
 }
 
 // deliveredUnder reports whether a request took effect during a fault that fits, and its account was read
