@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 const (
@@ -136,7 +137,7 @@ func callText(h histories.History, c histories.Span, words map[string]bool) stri
 
 // nullResult returns "null" if an op of this type and f, without a value, has found nothing. Otherwise it returns "".
 func nullResult(t histories.Type, f string) string {
-	if t == histories.OK && (f == "read" || f == "dequeue" || f == "pop") {
+	if t == histories.OK && (kinds.Reads(f) || f == "dequeue" || f == "pop") {
 		return "null"
 	}
 	return ""

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // coverage is what happened under the faults of one kind.
@@ -82,19 +84,7 @@ type shortfall struct{ Wanted, Seen string }
 // shortfalls returns the reasons of a vacuous result.
 func shortfalls(r checker.Result) (all []shortfall) {
 	for _, a := range r.Anomalies[:min(len(r.Anomalies), anomaliesMax)] {
-		family, subject, _ := strings.Cut(a.Kind, ":")
-		wanted := map[string]string{
-			"no-operations":      "some operations",
-			"never-ok":           "a successful " + subject,
-			"final-never-ok":     "a successful final " + subject,
-			"few-operations":     strings.TrimSuffix("more successful operations under "+subject, " under "),
-			"fault-not-verified": "a " + subject + " fault that is seen to work",
-			"fault-not-cured":    "a verified end of each " + subject + " fault",
-			"trigger-not-fired":  "a fault at the event " + subject,
-		}[family]
-		if wanted == "" {
-			wanted = "no " + a.Kind
-		}
+		wanted := cmp.Or(kinds.Wanted(a.Kind), "no "+a.Kind)
 		all = append(all, shortfall{Plain(strings.TrimSpace(wanted), 200), Plain(a.Why, 2000)})
 	}
 	return all

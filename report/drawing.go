@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
 )
@@ -91,7 +92,7 @@ func (s subject) crashLog() (d drawing) {
 	}
 	lines := s.Log
 	d.Caption = "The log of " + node + " ends with:"
-	if quotes, _ := fact.Quotes.In(s.Facts); len(quotes) > 0 && s.Kind == "unplanned-crash" {
+	if quotes, _ := fact.Quotes.In(s.Facts); len(quotes) > 0 && kinds.TraitsOf(s.Kind).Crash == kinds.Exit {
 		lines, d.Caption = nil, "From the log of "+node+":"
 		for _, q := range quotes {
 			lines = append(lines, fmt.Sprintf("%6d  %s", q.Number, q.Text))

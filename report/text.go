@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/runs/verdict"
 )
 
@@ -505,7 +506,7 @@ func opText(op histories.Op, n int) string {
 			words = append(words, w)
 		}
 	}
-	if op.F == "read" && op.Type == histories.OK && op.Value == nil {
+	if kinds.Reads(op.F) && op.Type == histories.OK && op.Value == nil {
 		words = append(words, "null")
 	}
 	if op.Error != "" {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 var timedOut = regexp.MustCompile(`(?i)timed?[ _-]?out|deadline[ _-]?exceeded`)
@@ -19,12 +20,12 @@ var timedOut = regexp.MustCompile(`(?i)timed?[ _-]?out|deadline[ _-]?exceeded`)
 func Timeouts(in Input, a checker.Anomaly) (sentences []string) {
 	const most = 3
 	h := in.History
-	if !foreignClients(in.Manifest) || a.Kind == "unavailable" || a.Kind == "no-recovery" {
-		return nil // these two kinds are about failed requests, not about their effects
+	if t := kinds.TraitsOf(a.Kind); !foreignClients(in.Manifest) || t.OutOfService && t.Unserved {
+		return nil // such an anomaly is about failed requests, not about their effects
 	}
 	calls := callsOf(h, a)
 	for _, c := range calls {
-		if c.Outcome != histories.Fail || h.F(c.End) == "read" || len(calls) == 1 || len(sentences) == most {
+		if c.Outcome != histories.Fail || kinds.Reads(h.F(c.End)) || len(calls) == 1 || len(sentences) == most {
 			continue
 		}
 		if timeout := timeoutOf(h, c.End); timeout != "" {

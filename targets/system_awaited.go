@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/linked"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // awaited is what the final reads should return, and what they have shown so far. Keys and values are canonical JSON.
@@ -63,7 +63,7 @@ func eachAccess(op gen.Op, yield func(f, key string, value []byte)) {
 func eachValue(done gen.Op, yield func(keyValue)) {
 	eachAccess(done, func(f, key string, result []byte) {
 		one := func(value []byte) { yield(keyValue{key, jsontext.Text(value)}) }
-		if (f == "read" || f == "r") && (jsontext.Null(result) || !jsontext.Elements(result, one)) {
+		if (kinds.Reads(f) || f == "r") && (jsontext.Null(result) || !jsontext.Elements(result, one)) {
 			one(result)
 		}
 	})
@@ -88,10 +88,10 @@ func (r rereads) summarize(a awaited, events []gen.Op) awaited {
 			delete(a.asked, ev.Process)
 		}
 		eachAccess(asked, func(f, key string, value []byte) {
-			switch f {
-			case "add", jobs.Submit:
+			switch {
+			case kinds.Inserts(f):
 				a.addElement(keyValue{key, jsontext.Text(value)}, ev.Type)
-			case "write", "w", "delete", "append": // of a list, only the last elements are kept
+			case f == "write", f == "w", f == "delete", f == "append": // of a list, only the last elements are kept
 				a.registers[key] = r.afterWrite(a.registers[key], jsontext.Text(value), asked, ev)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/system"
 )
@@ -198,10 +199,10 @@ func keysIn(reads []gen.Op) (keys []string) {
 		}
 	}
 	for _, read := range reads {
-		switch read.F {
-		case "read":
+		switch {
+		case kinds.Reads(read.F):
 			add(string(read.Key))
-		case "txn":
+		case read.F == "txn":
 			for _, s := range stepsOf(read) {
 				add(strconv.Itoa(s.key))
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
@@ -155,14 +155,14 @@ func lacks(write gen.Op, has, old map[keyValue]bool) (lacking bool) {
 		return !changed
 	}
 	eachAccess(write, func(f, key string, value []byte) {
-		switch f {
-		case "write", "w":
+		switch {
+		case f == "write", f == "w":
 			lacking = unchanged(key)
-		case "transfer":
+		case f == "transfer":
 			lacking = unchanged(jsontext.Text(jsontext.Field(value, "to")))
-		case "append":
+		case f == "append":
 			lacking = !has[keyValue{key, jsontext.Text(value)}]
-		case "add", jobs.Submit:
+		case kinds.Inserts(f):
 			lacking = !has[keyValue{key, jsontext.Text(value)}]
 			for v := range old { // the order makes no difference
 				lacking = lacking || v.key == key && v.value != "null" && !has[v]

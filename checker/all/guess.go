@@ -60,7 +60,7 @@ func Guess(h histories.History) (Workload, error) {
 	if s.hasField("dot") {
 		return Workload{}, fmt.Errorf("the operations %s have dots, and so belong to the checker crdt or gossip, whose options they do not show: --checker crdt needs --option kind=TYPE, such as pn-counter, and --checker gossip needs --option resolve=siblings, lww or lww-wall", s.describe())
 	}
-	for _, guess := range []func(sample) Workload{guessTransactions, guessLog, guessRegister, guessWrites, guessAdds, guessCollection, guessLease, guessLock, guessOthers} {
+	for _, guess := range []func(sample) Workload{guessTransactions, guessLog, guessRegister, guessWrites, guessAdds, guessCollection, guessLease, guessLock, guessOthers, guessDeclared} {
 		if w := guess(s); w.Fits != nil {
 			w.Records = hasRecords(h)
 			return w, nil
@@ -349,18 +349,10 @@ func guessOthers(s sample) Workload {
 		return workload("numbers that only grow", "monotonic-keys order=realtime", "monotonic-keys")
 	case s.within("write", "watch", "read", "delete", "compact-before") && s.has("watch") && s.of("watch").asked.is(mapping):
 		return workload("watches of changes", "watch")
-	case s.within("read-init", "write", "read") && s.has("read-init"):
-		return workload("registers with one causal session each", "causal-register")
 	case s.within("submit", "effects", "downstream") && s.of("submit").any(hasIdempotencyKey):
 		return workload("requests with idempotency keys", "idempotency")
-	case s.within("submit", "read") && s.of("submit").asked.is(integer) && s.of("read").answered.only(lists):
-		return workload("background jobs", "jobs", "jobs exactly-once=true")
-	case s.within("generate"):
-		return workload("generated ids", "unique-ids")
 	case s.within("insert") && s.of("insert").asked.is(pair) && !s.of("insert").any(s.lacksKey):
 		return workload("inserts guarded by predicates", "g2")
-	case s.within("broadcast", "read") && s.has("broadcast"):
-		return workload("broadcasts", "broadcast", "broadcast order=total")
 	}
 	return Workload{}
 }

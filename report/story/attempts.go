@@ -65,18 +65,10 @@ func attemptsViolation(s *scene) string {
 		return fmt.Sprintf("%s took effect %s, with the ids %s", subject, times(len(sorted(ids))), list(sorted(ids)))
 	case s.Kind == "duplicate-effect":
 		return fmt.Sprintf("%s took effect %s", subject, times(len(ids)))
-	case s.Kind == "different-reply":
-		return subject + " succeeded with different results"
-	case s.Kind == "failed-effect":
-		return subject + " took effect, although the client had reported each of its attempts as failed"
 	case s.Kind == "lost-acknowledged-effect" && ids == nil:
 		return subject + " was acknowledged, but has no effect after the recovery"
-	case s.Kind == "lost-acknowledged-effect":
-		return subject + " was acknowledged with an id that its only effect does not have"
-	case s.Kind == "duplicate-delivery":
-		return subject + " has an effect that was applied more than once downstream"
-	case s.Kind == "undelivered-effect":
-		return subject + " took effect, but that effect never arrived downstream"
+	case s.traits().Fate != "":
+		return subject + " " + s.traits().Fate
 	}
 	return ""
 }
@@ -193,18 +185,10 @@ func (r submitted) addReads(t *chronicle) {
 
 // remark returns what follows from the attempts, or "".
 func (r submitted) remark() string {
-	switch r.Kind {
-	case "duplicate-effect", "different-reply":
+	if r.Kind == "duplicate-effect" || r.Kind == "different-reply" {
 		return r.repeatRemark()
-	case "failed-effect":
-		return "an error is not definite if a proxy or the client's library may have sent the request before; " +
-			"Go's net/http silently repeats a request with the header Idempotency-Key if a reused connection breaks"
-	case "duplicate-delivery":
-		return "so the effect was sent or delivered again, and the receiver did not recognize it"
-	case "undelivered-effect":
-		return "so the service never sent the committed effect, or a broker or a worker dropped it"
 	}
-	return ""
+	return r.traits().Remark
 }
 
 // repeatRemark returns how the repeat that got a second effect relates to the attempts before it.

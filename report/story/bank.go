@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 const transfersMax = 6 // transfers that are listed below a wrong sum
@@ -87,7 +88,7 @@ func (s *scene) lastRightRead(total int64) int {
 // wrong sum. Those of exactly the missing amount are preferred. It returns nil for another anomaly.
 func (s *scene) transfers() []Sentence {
 	total, ok := fact.Total.In(s.Facts)
-	if !ok || !s.onlyClients() || s.Kind != "wrong-total" {
+	if !ok || !s.onlyClients() || s.traits().Story != kinds.WrongSum {
 		return nil
 	}
 	_, sum := s.balances(s.last)

@@ -11,13 +11,14 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 const callsMax = 4 // calls in one sentence
 
 // reads reports whether op i is a client's successful read.
 func (c *cluster) reads(i int) bool {
-	return c.h.Process(i).Client() && c.h.Type(i) == histories.OK && c.h.F(i) == "read"
+	return c.h.Process(i).Client() && c.h.Type(i) == histories.OK && kinds.Reads(c.h.F(i))
 }
 
 // acknowledges reports whether op i tells a client that an update took effect.
@@ -61,7 +62,7 @@ func (c *cluster) request(i int) string {
 		words = []string{steps(v)}
 	case c.h.F(i) == "transfer" && transferWords(v) != "":
 		words = append(words, transferWords(v))
-	case !null(v) && c.h.F(i) != "read":
+	case !null(v) && !kinds.Reads(c.h.F(i)):
 		words = append(words, value(v))
 	}
 	return "“" + strings.Join(words, " ") + "”"
@@ -100,7 +101,7 @@ func (s *scene) call(i int) string {
 		told = s.begin(i)
 	}
 	who, request, result := s.actor(told), s.request(i), s.h.Value(i)
-	if s.node(i) == "" || null(s.h.Value(s.begin(i))) && s.h.F(i) != "read" && !s.acknowledges(i) { // such as the requests for a lock
+	if s.node(i) == "" || null(s.h.Value(s.begin(i))) && !kinds.Reads(s.h.F(i)) && !s.acknowledges(i) { // such as the requests for a lock
 		request += " of " + s.client(i)
 	}
 	switch t := s.h.Type(i); {

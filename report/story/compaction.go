@@ -6,12 +6,13 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // compaction returns a sentence about a client's compaction at the revision of a skipped change, or "".
 func (s *scene) compaction() string {
 	revision, ok := fact.Revision.In(s.Facts)
-	if !ok || s.Kind != "skipped-change" {
+	if !ok || s.traits().Measure != kinds.SkippedChanges {
 		return ""
 	}
 	change := "write"

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,23 +10,23 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/extent"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // crashNear is the time within which a stretch of missing writes ends "just before" a crash.
 const crashNear = time.Second
 
 // losses has the words for each unit: its noun, and the fate of one and of several.
-var losses = map[extent.Unit]struct{ noun, one, several string }{
-	extent.Elements: {"acknowledged elements", "is missing in the end", "are missing in the end"},
-	extent.Jobs:     {"acknowledged jobs", "is not among the finished ones", "are not among the finished ones"},
-	extent.Enqueued: {"acknowledged elements", "was missing after the queue was drained", "were missing after the queue was drained"},
-	extent.Messages: {"acknowledged messages", "is missing from the polls", "are missing from the polls"},
-	extent.Effects:  {"acknowledged effects", "never arrived downstream", "never arrived downstream"},
-	extent.Writes:   {"acknowledged writes", "was undone", "were undone"},
-	extent.Changes:  {"acknowledged changes", "was skipped by a watch", "were skipped by watches"},
+var losses = map[extent.Unit]meaning.Words{
+	extent.Elements: {Noun: "acknowledged elements", One: "is missing in the end", Several: "are missing in the end"},
+	extent.Enqueued: {Noun: "acknowledged elements", One: "was missing after the queue was drained", Several: "were missing after the queue was drained"},
+	extent.Messages: {Noun: "acknowledged messages", One: "is missing from the polls", Several: "are missing from the polls"},
+	extent.Effects:  {Noun: "acknowledged effects", One: "never arrived downstream", Several: "never arrived downstream"},
+	extent.Writes:   {Noun: "acknowledged writes", One: "was undone", Several: "were undone"},
+	extent.Changes:  {Noun: "acknowledged changes", One: "was skipped by a watch", Several: "were skipped by watches"},
 }
 
 // measured returns s with the whole damage of which its anomaly is a part.
@@ -65,7 +66,7 @@ func withinDamage(h histories.History, damage *extent.Index, anomalies []checker
 func (s *scene) wholeDamage() string {
 	d := s.harm
 	count := plural.Number(d.Missing) + " of " + plural.Number(d.Of)
-	words := losses[d.Unit]
+	words := cmp.Or(d.Words, losses[d.Unit])
 	switch {
 	case d.Shape == extent.Unacknowledged && d.Missing > 1:
 		return fmt.Sprintf("The run has dirty reads of at least %s values, and shows no loss of an acknowledged write", plural.Number(d.Missing))
@@ -82,11 +83,11 @@ func (s *scene) wholeDamage() string {
 		}
 		return fmt.Sprintf("The acknowledged increments sum up to %s, and the final reads lack at least %s of that%s", plural.Number(d.Of), plural.Number(d.Missing), where)
 	case d.Shape == extent.OneNode:
-		return fmt.Sprintf("In the end, %s lacks %s %s that other nodes have: %s", s.mention(d.Node, role{}), count, words.noun, s.spread())
+		return fmt.Sprintf("In the end, %s lacks %s %s that other nodes have: %s", s.mention(d.Node, role{}), count, words.Noun, s.spread())
 	case d.Unit == extent.Writes: // a later write may hide a loss
 		count = "At least " + count
 	}
-	told := count + " " + words.noun + " " + byNumber(d.Missing, words.one, words.several) + ": "
+	told := count + " " + words.Noun + " " + byNumber(d.Missing, words.One, words.Several) + ": "
 	switch {
 	case d.Backlog:
 		return told + s.tail() + "; this may be a backlog, since it still shrank at the last read"
@@ -204,7 +205,7 @@ func (s *scene) edges() (edges []timeline.Period[int], phrase string) {
 		return append(edges, around(d.From)), "that last success"
 	case d.Shape == "" || !s.timed() || d.Unit == extent.Changes || d.Unit == extent.Amount:
 		return nil, ""
-	case s.Kind == jobs.Stalled: // a backlog may have drained for a while
+	case s.traits().Measure == kinds.Backlog: // a backlog may have drained for a while
 		return append(edges, around(max(d.From, d.Progress))), "the start of the stall"
 	case d.Shape == extent.Tail && d.Progress > d.From: // the writes in between were waiting in a backlog
 		return append(edges, around(d.Progress), around(d.From)), "the start of the loss"

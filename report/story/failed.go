@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // sighting is a call that found the value of a write which was reported as failed.
@@ -96,12 +97,12 @@ func (s *scene) doubt(anomalies []checker.Anomaly) string {
 	for i, a := range anomalies {
 		o := newScene(s.cluster, a)
 		switch f, sole := o.failedWrite(); {
-		case i == 0 && (sole || a.Kind == "G1a" || a.Kind == "revived"), a.Kind == "failed-effect":
+		case i == 0 && (sole || o.traits().FailedWrite), a.Kind == "failed-effect":
 			return "Either the system applied a write that it refused" + or
 		case f != nil:
 			return fmt.Sprintf("A client found %s %s, and %s was reported as failed %s; either the system is at fault%s",
 				f.value, s.at(f.read), s.request(f.write), s.at(f.write), or)
-		case a.Kind == "out-of-bounds" && len(o.ops) > 0 && slices.ContainsFunc(s.failed, o.failedAdd) && !o.lacksAdds():
+		case o.traits().Measure == kinds.Increments && len(o.ops) > 0 && slices.ContainsFunc(s.failed, o.failedAdd) && !o.lacksAdds():
 			return "Adds to the counter were reported as failed; either the system is at fault" + or
 		}
 	}

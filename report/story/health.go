@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // unrecovered tells which final requests a node did not serve, and when it last served one.
@@ -50,7 +51,7 @@ func ended(s *scene) []string {
 	var lastWords []string
 	quotes, _ := fact.Quotes.In(s.Facts)
 	for _, line := range s.Log {
-		if quotes == nil && line == strings.TrimLeft(line, " \t") && s.Kind != "node-panic" { // frames of a stack are indented
+		if quotes == nil && line == strings.TrimLeft(line, " \t") && s.traits().Crash != kinds.Panic { // frames of a stack are indented
 			lastWords = []string{"The last message in its log is “" + clip(line, 200) + "”"}
 		}
 	}

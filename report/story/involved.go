@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/judge/extent"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/report/internal/cast"
 )
 
@@ -19,7 +20,7 @@ type Fault = cast.Fault
 func Involved(r Run, a checker.Anomaly) Scene {
 	s := newScene(newCluster(r), a).measured(extent.NewIndex(r.History, []checker.Anomaly{a}))
 	if !r.byJudge(a) {
-		s.events(templates[s.toldAs().Kind]) // it may find further nodes and ops, which decide on the faults
+		s.events(templates[kinds.TraitsOf(s.toldAs().Kind).Story]) // it may find further nodes and ops, which decide on the faults
 	}
 	involved := cast.Scene{Actors: map[int]string{}, Nodes: sorted(s.nodes)}
 	for _, i := range s.ops {

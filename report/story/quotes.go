@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // quoteMax limits the length of a quoted line of a log, in bytes.
@@ -53,7 +54,7 @@ func (s *scene) passage(quotes []fact.Quote) string {
 	}
 	first := quotes[max(0, slices.IndexFunc(quotes, func(q fact.Quote) bool { return q.Shows != fact.SignFrame }))]
 	told := s.mention(first.Node, role{}) + " logged "
-	if slices.ContainsFunc(quotes, showsCrash) && s.Kind != "unplanned-crash" {
+	if slices.ContainsFunc(quotes, showsCrash) && s.traits().Crash != kinds.Exit {
 		told = s.mention(first.Node, role{}) + " ended by itself, after it had logged "
 	}
 	if message == nil {

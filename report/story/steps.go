@@ -38,7 +38,7 @@ func (t *trace) step(i int) string {
 	case record.PrimaryTruncate:
 		return t.truncation(i, r.Idx)
 	case record.PrimaryHeld:
-		matters := slices.Contains(t.entries, r.Idx) && (t.Kind == "under-replicated" || t.Kind == "durability-lost")
+		matters := slices.Contains(t.entries, r.Idx) && t.traits().OnDisk
 		return cmp.Or(t.truncation(i, r.Idx), t.say(matters || t.proves(i), "had entry %d on disk", r.Idx))
 	case record.RaftSnapshot:
 		if atEntry && is[record.RaftSnapshot](t.scene, t.last) {

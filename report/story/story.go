@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/record"
 	"github.com/torture-harness/torture/internal/judge/extent"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 const (
@@ -75,7 +76,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 		return s.retoldFromJudge()
 	}
 	whole, explained := sentences(s.measured(damage).wholeDamage()), s.toldAs()
-	told := s.events(templates[explained.Kind])
+	told := s.events(templates[kinds.TraitsOf(explained.Kind).Story])
 	told = append(told, s.fromLogs()...)
 	told = append(told, slices.Concat(sentences(s.damages()), s.faults(), sentences(s.versionsThen()))...)
 	rule := r.rule(explained)
@@ -94,7 +95,7 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 // toldAs returns the anomaly with the kind whose template and rule explain it.
 func (s *scene) toldAs() checker.Anomaly {
 	a := s.Anomaly
-	if _, sole := s.failedWrite(); sole {
+	if _, sole := s.failedWrite(); sole && s.traits().Story != kinds.Revived {
 		a.Kind = "revived"
 	}
 	return a
@@ -111,7 +112,7 @@ func explainedFirst(r Run, anomalies []checker.Anomaly, damage *extent.Index) []
 	if len(anomalies) == 0 {
 		return nil
 	}
-	plain := func(a checker.Anomaly) bool { return r.rule(a) != "" && !slices.Contains(sideKinds, a.Kind) }
+	plain := func(a checker.Anomaly) bool { return r.rule(a) != "" && !kinds.TraitsOf(a.Kind).Secondary }
 	best := max(0, slices.IndexFunc(anomalies, plain))
 	for i, a := range anomalies {
 		if !r.Foreign && plain(a) && a.Kind != "unavailable" && a.Kind != "stalled" && evident(a) < evident(anomalies[best]) {
@@ -170,7 +171,7 @@ func (s *scene) events(t template) []Sentence {
 	if retold {
 		told = []string{capital(s.reason())}
 	}
-	if traced && s.Kind != "no-recovery" && s.Kind != "node-panic" {
+	if traced && s.traits().Story != kinds.Unrecovered && s.traits().Crash != kinds.Panic {
 		if leadUp := s.leadUp(); leadUp != nil {
 			s.traced = true
 			return append(sentences(strings.Join(told, ". ")), leadUp...)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -52,7 +51,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 	if reporting = slices.Compact(slices.Sorted(slices.Values(reporting))); !slices.Equal(reporting, kinds.Checkers()) {
 		t.Errorf("internal/judge/kinds has checkers that do not exist: %q", kinds.Checkers())
 	}
-	provoked := slices.AppendSeq(slices.Clone(sideKinds), maps.Keys(templates))
+	var provoked []string
 	for _, target := range shipped {
 		for _, b := range target.Bugs {
 			provoked = append(provoked, b.Anomalies...)
@@ -63,7 +62,7 @@ func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
 	}
 	for _, kind := range provoked {
 		if !slices.ContainsFunc(reporting, func(name string) bool { return slices.Contains(kinds.Names(name), kind) }) {
-			t.Errorf("templates.go, a planted bug or a finding names the kind %s, which internal/judge/kinds lacks", kind)
+			t.Errorf("a planted bug or a finding names the kind %s, which internal/judge/kinds lacks", kind)
 		}
 	}
 }
@@ -242,10 +241,26 @@ func goldenHistories(t *testing.T) (all []golden) {
 	return all
 }
 
+// kindsWithTemplates returns the sorted names of the kinds that have a story. Each story must have a template.
+func kindsWithTemplates(t *testing.T) (names []string) {
+	for _, checker := range kinds.Checkers() {
+		for _, k := range kinds.Of(checker) {
+			if k.Story == kinds.Retold {
+				continue
+			}
+			if names = append(names, k.Name); templates[k.Story] == nil {
+				t.Errorf("templates.go lacks the story of %s", k.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // TestGoldenHistories explains every anomaly of the checkers' examples. It then gives each another
 // kind and random ops, as a foreign checker might.
 func TestGoldenHistories(t *testing.T) {
-	kinds, random, explained := slices.Sorted(maps.Keys(templates)), rand.New(rand.NewPCG(1, 1)), 0
+	kinds, random, explained := kindsWithTemplates(t), rand.New(rand.NewPCG(1, 1)), 0
 	for _, g := range goldenHistories(t) {
 		file, h, found := g.file, g.history, g.anomalies
 		for _, a := range found {

@@ -83,7 +83,7 @@ func (t *trace) findSubject() string {
 	}
 	for i, r := range records[record.Record](s, s.last) {
 		switch at, id := entryOf(r); {
-		case at > 0 && i == s.last && (s.Kind == "gap" || s.Kind == "replica-gap"):
+		case at > 0 && i == s.last && s.traits().SkipsEntry:
 			t.entries = []int{at - 1, at}
 		case at > 0 && (s.proves(i) || nodeID.MatchString(id) && t.follows(id)):
 			t.entries = append(t.entries, at)

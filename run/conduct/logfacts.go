@@ -11,11 +11,11 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/extent"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/results/crashlog"
 	"github.com/torture-harness/torture/internal/worlds/runlog"
 	"github.com/torture-harness/torture/run"
@@ -29,9 +29,6 @@ const (
 	// witnessesMax is the number of nodes whose logs one anomaly quotes.
 	witnessesMax = 2
 )
-
-// outOfService are the kinds of anomalies in which nodes run, but do not do their work.
-var outOfService = []string{"no-recovery", "unavailable", "replica-stuck"}
 
 // quoteLogs adds to the anomalies what the nodes' logs say about them: the field Log, and the facts Crash,
 // Service and Quotes. A stall of workers also gets the fact Nodes. These change no verdict.
@@ -47,22 +44,23 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 			continue
 		}
 		facts := fact.Builder{Map: maps.Clone(a.Facts)} // the parts of a result share the map
-		if a.Kind == jobs.Stalled && tr.System != nil {
+		traits := kinds.TraitsOf(a.Kind)
+		if traits.InBackground && tr.System != nil {
 			facts.Add(fact.Nodes.Are(workersOf(tr)...))
 			a.Facts = facts.Map
 		}
 		var t testimony
 		switch {
-		case a.Kind == "node-panic": // its record has the stack
+		case traits.Crash == kinds.Panic:
 			anomalies[i].Log = r.tail(a)
-		case a.Kind == "unplanned-crash":
+		case traits.Crash == kinds.Exit:
 			anomalies[i].Log, t = r.tail(a), r.ofCrash(slices.Max(a.Ops))
-		case slices.Contains(outOfService, a.Kind):
+		case traits.OutOfService:
 			t = r.ofOutage(a)
 		case h.Process(a.Ops[0]).Client():
 			t = r.ofDamage(a, damage.Of(a))
 		}
-		if a.Kind == "unplanned-crash" { // an empty name tells this result from those of earlier revisions, which have none
+		if traits.Crash == kinds.Exit { // an empty name tells this result from those of earlier revisions, which have none
 			facts.Add(fact.Crash.Is(t.crash))
 		}
 		if service := r.roster.distinctService(t.culprit); service != "" {
@@ -137,7 +135,7 @@ func (r *logReader) readCrash(i int) testimony {
 // such a node, or in an internal service behind it.
 func (r *logReader) ofOutage(a checker.Anomaly) testimony {
 	stuck, from, to := r.involved(a), r.h.Time(slices.Min(a.Ops)), r.h.Time(r.h.Len()-1)
-	if a.Kind == "unavailable" { // the other kinds last until the end
+	if kinds.TraitsOf(a.Kind).Overload == kinds.DuringOps { // the other kinds last until the end
 		to = r.h.Time(slices.Max(a.Ops))
 	}
 	if fact.WholeSystem.In(a.Facts) {

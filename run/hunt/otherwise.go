@@ -10,10 +10,6 @@ import (
 	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
-// outages are the kinds of anomalies by which nodes stop serving.
-var outages = slices.Concat(kinds.Names("panics"), kinds.Names("logs"), kinds.Names("recovery"), kinds.Names("availability"),
-	[]string{"livelock", "no-progress", "stalled"})
-
 // Counted returns s with the verdict that it has in a hunt. known is as Hunt.Known, and may be nil.
 //
 // A seed whose symptoms are all known gets its verdict Otherwise, or else the mark Known. A seed
@@ -57,7 +53,7 @@ func (res *Seed) setOtherwise(r checker.Result) {
 		}
 		return
 	}
-	hadOutage := res.StoodStill() || slices.ContainsFunc(res.Kinds, func(kind string) bool { return slices.Contains(outages, kind) })
+	hadOutage := res.StoodStill() || slices.ContainsFunc(res.Kinds, func(kind string) bool { return kinds.TraitsOf(kind).Outage })
 	lacksMore := func(a checker.Anomaly) bool { return a.Part == "stats" && !strings.HasPrefix(a.Kind, "few-operations") }
 	if !slices.ContainsFunc(r.Anomalies, lacksMore) {
 		r.Parts = slices.DeleteFunc(slices.Clone(r.Parts), func(p checker.Result) bool { return p.Checker == "stats" && p.Verdict == checker.Vacuous })

@@ -6,27 +6,29 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/idempotent"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // readCollections returns the ledger of the sets, lists, queues and logs in h.
 func readCollections(h histories.History) *ledger {
-	ofJobs := hasOnlyJobs(h)
+	declared := declaredOperations(h)
 	l := newLedger(h)
 	for c := range h.Spans() {
 		key, argument := h.Key(c.Begin), h.Value(c.Begin)
-		switch h.F(c.Begin) {
+		switch f := h.F(c.Begin); f {
 		case "add":
 			l.write(Elements, key, argument, c)
-		case jobs.Submit:
-			if ofJobs {
-				l.write(Jobs, key, argument, c)
-			}
 		case "enqueue":
 			l.write(Enqueued, key, argument, c)
 		case "txn", "send":
 			l.writeSteps(c)
+		default:
+			if declared.Named(f).Inserts {
+				l.declared = declared
+				l.write(Elements, key, argument, c)
+			}
 		}
 	}
 	for c := range h.Spans() {
@@ -38,7 +40,7 @@ func readCollections(h histories.History) *ledger {
 			continue
 		}
 		switch result := h.Value(c.End); {
-		case f == "read" && (l.unit == Elements || l.unit == Jobs):
+		case kinds.Reads(f) && l.unit == Elements:
 			l.readList(key, result, c)
 		case f == "dequeue" && jsontext.Null(result):
 			l.consume(key, nil, c, true)
@@ -151,12 +153,19 @@ func causeOf(r *idempotent.Request) histories.Span {
 	return histories.Span{Begin: c.Begin, End: lastOp(c), Outcome: histories.OK}
 }
 
-// hasOnlyJobs reports whether all calls in h belong to the workload jobs. Other workloads may give submit another meaning.
-func hasOnlyJobs(h histories.History) bool {
-	for c := range h.Spans() {
-		if f := h.F(c.Begin); f != jobs.Submit && f != "read" {
-			return false
+// declaredOperations returns the operations of a checker that has inserts and expects all calls in h, or the zero Set.
+// Beside other operations, the name of its insert may mean something else.
+func declaredOperations(h histories.History) meaning.Set {
+	var fitting []meaning.Set
+	for _, name := range kinds.Checkers() {
+		if set := kinds.CheckerNamed(name).Operations; slices.ContainsFunc(set.Ops, func(o meaning.Operation) bool { return o.Inserts }) {
+			fitting = append(fitting, set)
 		}
 	}
-	return true
+	for c := range h.Spans() {
+		if fitting = slices.DeleteFunc(fitting, func(set meaning.Set) bool { return !set.Has(h.F(c.Begin)) }); len(fitting) == 0 {
+			return meaning.Set{}
+		}
+	}
+	return fitting[0]
 }

@@ -11,9 +11,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // A Shape is a class of damage. Hunts group their finds by it, so one defect must have the same shape in
@@ -54,7 +55,6 @@ type Unit int
 const (
 	Uncounted Unit = iota // the damage has no count
 	Elements              // elements of sets or lists that the last reads lack
-	Jobs                  // background jobs that the last reads do not list as finished
 	Enqueued              // elements that never came out of their queue
 	Messages              // messages of logs that no poll returned, or that final polls left out
 	Effects               // effects of requests that did not arrive downstream
@@ -68,6 +68,8 @@ const (
 type Damage struct {
 	Shape Shape
 	Unit  Unit
+	// Words describe the missing Elements, if the operations that insert them have words of their own.
+	Words meaning.Words
 	// Missing is the number of acknowledged writes that are missing, and Of the number of all. For the
 	// shape Unacknowledged, Missing counts the values that were read, never acknowledged, and then gone or refused.
 	Missing, Of int
@@ -163,31 +165,30 @@ func (x *Index) Of(a checker.Anomaly) Damage {
 // measure returns the damage that the calls of clients show for the anomaly a. followsRifts reports whether
 // a rift before a would explain it better.
 func (x *Index) measure(a checker.Anomaly) (d Damage, followsRifts bool) {
-	switch a.Kind {
-	case "lost-write":
-		if x.h.F(slices.Max(a.Ops)) == "read" {
+	switch kinds.TraitsOf(a.Kind).Measure {
+	case kinds.RegistersOrElements:
+		if kinds.Reads(x.h.F(slices.Max(a.Ops))) {
 			return x.registers().damage(a), true
 		}
 		return x.collections().damage(a), false
-	case "lost", "stale", "revived", "unseen", "poll-skip", "int-poll-skip", "inconsistent-offsets",
-		"lost-append", "incompatible-order", "G-single-item-realtime", "G-single-item-process":
+	case kinds.Elements, kinds.ProvenElements:
 		d = x.collections().damage(a)
 		return d, d.Shape == ""
-	case jobs.Stalled:
+	case kinds.Backlog:
 		return x.collections().damage(a), false
-	case "undelivered-effect":
+	case kinds.Deliveries:
 		return x.deliveries().damage(a), false
-	case "stale-read", "nonlinearizable", "unexpected":
+	case kinds.Registers:
 		return x.registers().damage(a), true
-	case "skipped-change":
+	case kinds.SkippedChanges:
 		return x.skips().damage(a), true
-	case "repeated-change":
+	case kinds.RepeatedChanges:
 		return x.repetition(a), true
-	case "early-progress", "reordered-change":
+	case kinds.EarlierRift:
 		return Damage{}, true
-	case "out-of-bounds":
+	case kinds.Increments:
 		return x.counters(), false
-	case "no-recovery":
+	case kinds.Downtime:
 		return x.outage(a), false
 	}
 	return Damage{}, false

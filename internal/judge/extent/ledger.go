@@ -8,18 +8,18 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
-
-// staleCycles are the kinds of anomalies in lists that a stale read causes as well as a loss.
-var staleCycles = []string{"G-single-item-realtime", "G-single-item-process"}
 
 // A ledger has the fate of each element that clients have put into collections. All writes must be
 // added before the first read, and the reads in the order of their invocations.
 type ledger struct {
 	h        histories.History
 	unit     Unit
+	declared meaning.Set // the operations that have inserted the elements; zero for those that readCollections knows by itself
 	byKey    map[string]*collection
 	elements []*element
 
@@ -172,15 +172,19 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	}
 	slices.SortStableFunc(owed, func(a, b *element) int { return cmp.Compare(a.End, b.End) })
 	crashes := crashesOf(line)
-	// The job of a final submit shows whether the workers run. If they do, the damage cannot have the shape Tail,
-	// which stands for a system that has stopped, even if the missing jobs are the last ones.
-	working := l.unit == Jobs && slices.ContainsFunc(l.elements, func(e *element) bool { return e.seen >= 0 && l.h.Final(e.Begin) })
+	// A deferred insert of the final phase shows whether the system still works. If it does, the damage cannot have the
+	// shape Tail, which stands for a system that has stopped, even if the missing elements are the last ones.
+	working := l.declared.Is(meaning.Deferred) && slices.ContainsFunc(l.elements, func(e *element) bool { return e.seen >= 0 && l.h.Final(e.Begin) })
 	measure := func(missing func(*element) bool) Damage {
 		fates := make([]fate, len(owed))
 		for i, e := range owed {
 			fates[i] = fate{op: e.End, missing: missing(e), unread: e.unread(), seen: e.seen >= 0, ignored: !working && e.missing() && e.ignored(crashes)}
 		}
-		return lossOf(l.unit, fates)
+		d := lossOf(l.unit, fates)
+		if d.Missing > 0 {
+			d.Words = l.declared.Loss
+		}
+		return d
 	}
 	l.everywhere = measure((*element).missing)
 	if l.everywhere.Shape == Tail {
@@ -257,7 +261,7 @@ func (e *element) ignored(crashes []int) bool {
 
 // damage returns the damage of which the anomaly a is a part.
 func (l *ledger) damage(a checker.Anomaly) Damage {
-	last := slices.Max(a.Ops)
+	last, traits := slices.Max(a.Ops), kinds.TraitsOf(a.Kind)
 	e := l.subject(a)
 	if e != nil && e.kept && len(e.lacking) > 0 {
 		node := l.h.Node(invocation(l.h, last))
@@ -269,10 +273,10 @@ func (l *ledger) damage(a checker.Anomaly) Damage {
 	if l.everywhere.Missing == 0 {
 		return l.dirty(a, e)
 	}
-	if !l.proven && slices.Contains(staleCycles, a.Kind) {
+	if !l.proven && traits.Measure == kinds.ProvenElements {
 		return Damage{}
 	}
-	if e != nil && !e.missing() || a.Kind == "revived" || last < l.everywhere.Stretches[0].From {
+	if e != nil && !e.missing() || traits.FailedWrite || last < l.everywhere.Stretches[0].From {
 		return Damage{}
 	}
 	return l.everywhere
@@ -303,7 +307,7 @@ func (l *ledger) dirty(a checker.Anomaly, e *element) Damage {
 		return Damage{}
 	}
 	e = l.vanished[i]
-	return Damage{Shape: Unacknowledged, Unit: l.unit, Missing: len(l.vanished), From: e.Begin, To: e.seen,
+	return Damage{Shape: Unacknowledged, Unit: l.unit, Words: l.declared.Loss, Missing: len(l.vanished), From: e.Begin, To: e.seen,
 		Dirty: DirtyRead{Value: e.value, Write: lastOp(e.Span), Read: e.seen, Gone: e.gone}}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // A rift is the point from which nodes contradict each other or themselves, in the revisions that they
@@ -21,11 +22,11 @@ type rift struct {
 // contradiction returns the two ops that contradict each other in the anomaly a. ok is false unless a is about
 // revisions or digests.
 func contradiction(h histories.History, a checker.Anomaly) (first, second int, ok bool) {
-	switch a.Kind {
-	case "version-conflict", "version-order", "applied-twice":
+	switch kinds.TraitsOf(a.Kind).Contradicts {
+	case kinds.Revisions:
 		ofClients := !slices.ContainsFunc(a.Ops, func(op int) bool { return !h.Process(op).Client() })
 		return slices.Min(a.Ops), slices.Max(a.Ops), len(a.Ops) == 2 && ofClients && numbered(h, a.Ops[0]) && numbered(h, a.Ops[1])
-	case "replica-divergence":
+	case kinds.Digests:
 		ops := slices.Sorted(slices.Values(a.Ops))
 		if samples, _ := fact.Samples.In(a.Facts); len(samples) == 2 && slices.Contains(ops, samples[0].Op) && slices.Contains(ops, samples[1].Op) {
 			return min(samples[0].Op, samples[1].Op), max(samples[0].Op, samples[1].Op), true
@@ -60,7 +61,7 @@ func (x *Index) findRift() rift {
 		nodes := slices.Compact([]string{x.node(first), x.node(second)})
 		crashed := func(node string) bool { return x.line().Lives.Next(node, invocation(x.h, first)) < second }
 		switch allCrashed := !slices.ContainsFunc(serving(), func(node string) bool { return !crashed(node) }); {
-		case allCrashed && a.Kind != "applied-twice":
+		case allCrashed && !kinds.TraitsOf(a.Kind).Repeats:
 			undone = true
 		case len(nodes) == 1 && !crashed(nodes[0]):
 		case lasting:

@@ -15,21 +15,15 @@ var setFull = []Kind{
 	unexpected,
 	duplicated.note("A read returns an element twice. `broadcast` and `crdt` call this `duplicate`."),
 	lost.note("An element is missing from one read and from all later reads."),
-	kind("stale", "a read must return every element that was acknowledged or read before it began").note("Later reads return the missing element. Permitted unless `linearizable=true`."),
-}
-
-var jobs = []Kind{
-	kind("stalled-worker", "once the faults are over, the workers must finish new jobs").note("No job of the final phase has finished."),
-	revived.reword("a job that was refused must not finish"),
-	unexpected.reword("only a job that a client has submitted may finish"),
-	lost.reword("every acknowledged job must finish").note("An overdue read lacks the job, and the workers are not stalled."),
-	appliedTwice.reword("a job must finish only once").note("Permitted unless `exactly-once=true`."),
+	kind("stale", "a read must return every element that was acknowledged or read before it began").note("Later reads return the missing element. Permitted unless `linearizable=true`.").
+		with(Traits{Noun: "stale read", Story: Missing, Measure: Elements}),
 }
 
 var revivedElement = revived.note("An element is there, although all its adds failed.")
 
 var counter = []Kind{
-	kind("out-of-bounds", "a counter must include every acknowledged add, and no add that failed").note("A read is less or greater than the adds allow."),
+	kind("out-of-bounds", "a counter must include every acknowledged add, and no add that failed").note("A read is less or greater than the adds allow.").
+		with(Traits{Measure: Increments}),
 	kind("not-a-sum", "a final read of a counter must be the sum of all acknowledged adds and some of unknown outcome"),
 	kind("impossible-total", "the total that an add returns must include every acknowledged add, and no add that failed"),
 }
@@ -105,7 +99,7 @@ var dirtyReads = []Kind{
 }
 
 var kafka = []Kind{
-	kind("inconsistent-offsets", "each offset of a log holds one message"),
+	kind("inconsistent-offsets", "each offset of a log holds one message").with(Traits{Measure: Elements}),
 	duplicate.reword("a message that was sent once must have one offset"),
 	garbageRead.reword("a poll may only return messages that a client sent"),
 	g1a.note("A successful poll returned a message whose send failed."),
@@ -114,16 +108,18 @@ var kafka = []Kind{
 	kind("precommitted-read", "a transaction must not poll its own message, which is not committed yet"),
 	kind("consumed-twice", "only one committed transaction may consume a message").note("Reported only with `exactly-once`."),
 	kind("int-nonmonotonic-poll", "within a call, the polled offsets of a key must rise").note(rebalanced),
-	kind("int-poll-skip", "within a call, polls must not skip a message").note(rebalanced),
+	kind("int-poll-skip", "within a call, polls must not skip a message").note(rebalanced).with(Traits{Measure: Elements}),
 	kind("nonmonotonic-poll", "a poll must begin at the offset that it names, or else after its process's last successful poll of the key").note(subscribed),
-	kind("poll-skip", "a poll must not skip a message, from the offset that it names or else from its process's last successful poll of the key").note(subscribed),
+	kind("poll-skip", "a poll must not skip a message, from the offset that it names or else from its process's last successful poll of the key").note(subscribed).
+		with(Traits{Measure: Elements}),
 	kind("int-nonmonotonic-send", "within a call, the offsets of the sends to a key must rise"),
 	kind("nonmonotonic-send", "a send must get a greater offset than the earlier sends to its key").
 		note("Judged for the sends of one process. If polls name offsets, final sends are judged against all before them."),
 	g1c.note(polledCycle),
 	g1cProcess.note(polledCycle),
 	g1cRealtime.note(polledCycle),
-	narrow("unseen", "a committed message must finally be returned by a successful poll").note("Permitted if the consumers may not have caught up."),
+	narrow("unseen", "a committed message must finally be returned by a successful poll").note("Permitted if the consumers may not have caught up.").
+		with(Traits{Measure: Elements}),
 	g0.note(sentCycle),
 	g0Process.reword("the sends of one client must be in the logs in the order in which it made them").note(sentCycle),
 	g0Realtime.reword("a send that was acknowledged before another began must come first in the log").note(sentCycle),

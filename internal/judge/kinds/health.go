@@ -1,12 +1,12 @@
 package kinds
 
 var panics = []Kind{
-	kind("node-panic", "a node must not panic, whatever the faults"),
-	kind("unplanned-crash", "a node's process may only end when a fault ends it"),
+	kind("node-panic", "a node must not panic, whatever the faults").with(Traits{Noun: "panic", Story: Ended, Crash: Panic, Outage: true}),
+	kind("unplanned-crash", "a node's process may only end when a fault ends it").with(Traits{Noun: "crash", Story: Ended, Crash: Exit, Outage: true}),
 }
 
 var contract = []Kind{
-	kind("livelock", "a node's handlers must return, and its timers must not fire again and again without a pause"),
+	kind("livelock", "a node's handlers must return, and its timers must not fire again and again without a pause").with(Traits{Outage: true}),
 	kind("answered-twice", "a node must answer a request at most once"),
 	kind("answered-unasked", "a node may only answer requests that it has received"),
 	kind("answered-amiss", "an answer must belong to the operation that its client invoked"),
@@ -14,17 +14,22 @@ var contract = []Kind{
 }
 
 var recovery = []Kind{
-	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client reports a missing object with the error `object-gone`."),
-	kind("no-recovery", "once the faults are over, every node must serve requests again within the recovery time"),
+	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client reports a missing object with the error `object-gone`.").
+		with(Traits{Outage: true, Unserved: true, AfterFinalWait: true}),
+	kind("no-recovery", "once the faults are over, every node must serve requests again within the recovery time").
+		with(Traits{Story: Unrecovered, Measure: Downtime, Outage: true, OutOfService: true, NeverResumes: true, Unserved: true, AfterFinalWait: true}),
 }
 
 var replicas = []Kind{
-	kind("replica-divergence", "replicas must have the same state at the same position of their log").note("Only for real systems that declare the probe `replica`."),
-	kind("replica-stuck", "once the faults and the requests are over, every replica must catch up with the others").note("Only for real systems that declare the probe `replica`."),
+	kind("replica-divergence", "replicas must have the same state at the same position of their log").note("Only for real systems that declare the probe `replica`.").
+		with(Traits{Story: ReplicasDiffer, Contradicts: Digests}),
+	kind("replica-stuck", "once the faults and the requests are over, every replica must catch up with the others").note("Only for real systems that declare the probe `replica`.").
+		with(Traits{Story: ReplicasDiffer, OutOfService: true}),
 }
 
 var answers = []Kind{
-	kind("late-answer", "a service that is up and reachable must answer or refuse each request within the time that it promises").note("Only for real systems that declare `answers-within`."),
+	kind("late-answer", "a service that is up and reachable must answer or refuse each request within the time that it promises").note("Only for real systems that declare `answers-within`.").
+		with(Traits{Overload: DuringDelay}),
 }
 
 var availability = []Kind{
@@ -36,16 +41,20 @@ var storm = []Kind{
 }
 
 var logs = []Kind{
-	kind("log-pattern", "no node may log a line that is declared as a sign of a defect"),
+	kind("log-pattern", "no node may log a line that is declared as a sign of a defect").with(Traits{Noun: "fatal line in a log", Story: Logged, Outage: true}),
 }
 
 // stats has the rules for a run that shows enough. A run that breaks them is vacuous.
 var stats = []Kind{
-	kind("no-operations", "a run needs operations of clients to show anything"),
-	kind("never-ok", "each kind of operation must succeed at least once in a run"),
-	kind("final-never-ok", "each kind of operation that clients try in the final phase must succeed there at least once"),
-	kind("fault-not-verified", "each kind of fault in a run must be observed in force at least once"),
-	kind("fault-not-cured", "each fault that the harness undoes must be observed to end"),
-	kind("trigger-not-fired", "some verified fault must fall on an event of each trigger"),
-	kind("few-operations", "enough operations must succeed in a run, and during each kind of fault").note("The number is set by the option `min-ops`."),
+	kind("no-operations", "a run needs operations of clients to show anything").with(Traits{Overload: NeverOverload, Wanted: "some operations"}),
+	kind("never-ok", "each kind of operation must succeed at least once in a run").with(Traits{Overload: IfTimedOut, Wanted: "a successful %s"}),
+	kind("final-never-ok", "each kind of operation that clients try in the final phase must succeed there at least once").
+		with(Traits{Overload: InFinalPhase, AfterLoad: true, Wanted: "a successful final %s"}),
+	kind("fault-not-verified", "each kind of fault in a run must be observed in force at least once").
+		with(Traits{Overload: AtInjections, Wanted: "a %s fault that is seen to work"}),
+	kind("fault-not-cured", "each fault that the harness undoes must be observed to end").
+		with(Traits{Overload: AtHeals, AfterLoad: true, Wanted: "a verified end of each %s fault"}),
+	kind("trigger-not-fired", "some verified fault must fall on an event of each trigger").with(Traits{Overload: NeverOverload, Wanted: "a fault at the event %s"}),
+	kind("few-operations", "enough operations must succeed in a run, and during each kind of fault").note("The number is set by the option `min-ops`.").
+		with(Traits{Overload: UnderFault, Wanted: "more successful operations under %s", WantedAtAll: "more successful operations"}),
 }

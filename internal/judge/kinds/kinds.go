@@ -1,13 +1,12 @@
-// Package kinds declares every kind of anomaly that this module's checkers report, with the rule
-// that it breaks. The checkers take their lists of kinds from here, explanations the rules, and
-// the documents their tables of anomalies.
+// Package kinds declares the kinds of anomalies that this module's checkers report, and the kinds of
+// operations that they expect. The table in checkers.go has a row for each checker. Verdicts, explanations,
+// hunts and the check of files ask these declarations, and so need no list of names.
 //
 // A kind that one checker reports is declared in the list of that checker. A kind that several
 // report is a variable in shared.go, which their lists use.
 package kinds
 
 import (
-	"maps"
 	"slices"
 	"strings"
 )
@@ -24,6 +23,7 @@ type Kind struct {
 	Rule string
 	// Note has further sentences for the documents, such as when the checker permits the anomaly.
 	Note string
+	Traits
 
 	specific bool // Rule holds only for the checkers that list the kind in this form
 }
@@ -47,44 +47,9 @@ func (k Kind) reword(rule string) Kind {
 	return k
 }
 
-// byChecker has the kinds of each checker, most severe first.
-var byChecker = map[string][]Kind{
-	"list-append": listAppend, "append": listAppend, "rw-register": rwRegister, "weak-isolation": weakIsolation, "monotonic-keys": monotonicKeys,
-
-	"linearizable": linearizable, "versioned-register": versionedRegister, "session": session, "staleness": staleness, "watch": watch,
-	"lock": lock, "lock-holders": lockHolders, "leader-election": leaderElection, "key-value": keyValue,
-
-	"set": set, "set-full": setFull, "jobs": jobs, "counter": counter, "queue": queue, "total-queue": totalQueue, "unique-ids": uniqueIDs,
-	"bank": bank, "g2": g2, "long-fork": longForks, "causal-reverse": causalReverse, "monotonic": monotonic,
-	"sequential-subkeys": sequentialSubkeys, "dirty-reads": dirtyReads, "causal-register": causalRegister, "kafka": kafka,
-
-	"raft": raft, "primary-replica": primaryReplica, "chain": chain, "broadcast": broadcast, "gossip": gossip, "crdt": crdt,
-	"atomic-commit": atomicCommit, "partitioning": partitioning, "movement": movement,
-	"breaker": breaker, "retry": retry, "idempotency": idempotency,
-
-	"panics": panics, "contract": contract, "recovery": recovery, "availability": availability, "storm": storm, "stats": stats, "logs": logs,
-	"replicas": replicas, "answers": answers,
-}
-
-// general has the rule of each kind, without those that are narrow or reworded for one checker.
-var general = func() map[string]string {
-	rules := map[string]string{}
-	for _, list := range byChecker { // the order makes no difference, as each kind is declared once
-		for _, k := range list {
-			if !k.specific {
-				rules[k.Name] = k.Rule
-			}
-		}
-	}
-	return rules
-}()
-
-// Checkers returns the sorted names of the checkers that report anomalies.
-func Checkers() []string { return slices.Sorted(maps.Keys(byChecker)) }
-
 // Of returns the kinds that a checker reports, most severe first. It returns nil for a checker of
 // another module. The caller must not change the slice.
-func Of(checker string) []Kind { return byChecker[checker] }
+func Of(checker string) []Kind { return checkers[checker].Kinds }
 
 // Names returns the names of Of(checker) in a new slice, for Declaration.Kinds.
 func Names(checker string) []string {
@@ -109,5 +74,5 @@ func Rule(checker, name string) string {
 	if i := slices.IndexFunc(list, func(k Kind) bool { return k.Name == name }); i >= 0 {
 		return list[i].Rule
 	}
-	return general[name]
+	return index.rules[name]
 }

@@ -9,8 +9,8 @@ import (
 // A rule follows a colon in an explanation and fills a cell of a table.
 func TestRulesAreOneSentence(t *testing.T) {
 	sentence := regexp.MustCompile(`^[a-z][^.|\n]*[a-z)]$`)
-	for checker, list := range byChecker {
-		for _, k := range list {
+	for checker, c := range checkers {
+		for _, k := range c.Kinds {
 			if !sentence.MatchString(k.Rule) || len(strings.Fields(k.Rule)) > 25 {
 				t.Errorf("%s of %s: want one sentence of at most 25 words, without a capital or a period: %q", k.Name, checker, k.Rule)
 			}
@@ -22,10 +22,20 @@ func TestRulesAreOneSentence(t *testing.T) {
 }
 
 func TestEachKindHasOneGeneralRule(t *testing.T) {
-	for checker, list := range byChecker {
-		for _, k := range list {
-			if !k.specific && k.Rule != general[k.Name] {
+	for checker, c := range checkers {
+		for _, k := range c.Kinds {
+			if !k.specific && k.Rule != index.rules[k.Name] {
 				t.Errorf("%s of %s is declared twice: move it to shared.go, and use reword where the rule differs", k.Name, checker)
+			}
+		}
+	}
+}
+
+func TestEachKindHasOneSetOfTraits(t *testing.T) {
+	for checker, c := range checkers {
+		for _, k := range c.Kinds {
+			if k.Traits != TraitsOf(k.Name) {
+				t.Errorf("%s has other traits in %s than in another checker: move it to shared.go", k.Name, checker)
 			}
 		}
 	}
@@ -52,7 +62,7 @@ func TestRule(t *testing.T) {
 
 func TestCommonNames(t *testing.T) {
 	for name, common := range commonNames {
-		if general[name] == "" {
+		if index.rules[name] == "" {
 			t.Errorf("%s has a common name, but no general rule", name)
 		}
 		if got := ByCommonName(common); got != name {

@@ -24,7 +24,7 @@ var raft = []Kind{
 	wrongOutcome.note("An acknowledged operation had other effects in the applied log than its client requested."),
 	wrongValue.note("A read contradicts the applied log."),
 	staleRead.note("An answer shows an older state than an earlier answer."),
-	narrow("no-progress", "once the faults are over, the cluster must commit again, and every member must apply what was committed before"),
+	narrow("no-progress", "once the faults are over, the cluster must commit again, and every member must apply what was committed before").with(Traits{Outage: true}),
 }
 
 var primaryReplica = []Kind{
@@ -36,7 +36,7 @@ var primaryReplica = []Kind{
 	divergence.note("A replica's log has another entry than the primary's."),
 	kind("replica-wrote", "only the primary may accept writes"),
 	kind("applied-unknown", "a replica may only apply entries that a primary has stored in its log"),
-	kind("replica-gap", "a replica must apply the primary's log without skipping an entry"),
+	kind("replica-gap", "a replica must apply the primary's log without skipping an entry").with(Traits{SkipsEntry: true}),
 	kind("replica-reorder", "a replica must apply the primary's log in its order"),
 	narrow("split-brain", "a primary must not acknowledge a write that began after a primary of a later term had acknowledged one").note(mayLose),
 	kind("lost-at-failover", "a new primary must have every write that was acknowledged before the failover").note(mayLose),
@@ -70,7 +70,7 @@ var chain = []Kind{
 	narrow("overwrite", "a node of the chain must not replace an entry of its log"),
 	kind("update-propagation", "updates flow down the chain, so a node must have every update that its successor has"),
 	kind("lost-inflight", "when the chain is repaired, a node must pass on every update that its new successor lacks").note("A node lacks an update that was in flight when the chain changed."),
-	kind("gap", "a node of the chain must append updates in order, without skipping one"),
+	kind("gap", "a node of the chain must append updates in order, without skipping one").with(Traits{SkipsEntry: true}),
 	kind("append-outside-chain", "a node may append an update only in an epoch in which it belongs to the chain"),
 	kind("ack-before-tail", "a write may be acknowledged only after every node of the chain has stored it"),
 	kind("dirty-answer", "a read may only return updates that have reached the tail, the last node of the chain"),

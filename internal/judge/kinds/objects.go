@@ -3,7 +3,8 @@ package kinds
 var linearizable = []Kind{
 	appliedTwice.note("Reported in addition to another anomaly, if the history is linearizable once one write of a register may take effect twice."),
 	unexpected.reword("a register may only hold its initial value, or a value that a client wrote").note("No operation wrote the value, or tried to. A permit or a line of `--known` for `nonlinearizable` covers it too."),
-	kind("nonlinearizable", "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers").note("The violation is not a `stale-read`, or the search budget was too small to decide that."),
+	kind("nonlinearizable", "operations must appear to take effect one at a time, each between its request and its answer, and no such order gives these answers").note("The violation is not a `stale-read`, or the search budget was too small to decide that.").
+		with(Traits{Noun: "linearizability violation", Story: NoOrder, Measure: Registers, Undoes: true}),
 	staleRead.note("The history is linearizable once reads before the final phase may return older values."),
 }
 
@@ -40,10 +41,10 @@ var watch = []Kind{
 	appliedTwice.note("One write has two revisions."),
 	versionOrder.reword("a write must get a greater revision than every change that was known before it began"),
 	lostWrite.note("A final read returned an older value."),
-	kind("skipped-change", "a watch must not return a change before it has returned all earlier ones"),
-	kind("early-progress", "a watch may report progress up to a revision only after it has returned all changes up to there"),
-	kind("reordered-change", "a watch must return changes in the order of their revisions"),
-	kind("repeated-change", "a watch must return each change once, and only those after the revision from which it resumes"),
+	kind("skipped-change", "a watch must not return a change before it has returned all earlier ones").with(Traits{Measure: SkippedChanges}),
+	kind("early-progress", "a watch may report progress up to a revision only after it has returned all changes up to there").with(Traits{Measure: EarlierRift}),
+	kind("reordered-change", "a watch must return changes in the order of their revisions").with(Traits{Measure: EarlierRift}),
+	kind("repeated-change", "a watch must return each change once, and only those after the revision from which it resumes").with(Traits{Measure: RepeatedChanges}),
 }
 
 // Kinds with the same note for all registers with versions.
@@ -64,7 +65,7 @@ var lock = []Kind{
 }
 
 var lockHolders = []Kind{
-	kind("two-holders", "a lock has one holder, so a former holder must not write once another client has acquired it"),
+	kind("two-holders", "a lock has one holder, so a former holder must not write once another client has acquired it").with(Traits{Story: TwoHolders}),
 	kind("token-order", "each grant of a lock must have a greater token than all earlier ones"),
 }
 

@@ -42,7 +42,7 @@ var retry = []Kind{
 	kind("state-not-reset", "the backoff of each call must begin with the shortest wait, whatever happened to other calls").
 		note("The call continued another call's backoff."),
 	kind("delay-too-short", "the wait before a retry must be at least the configured backoff"),
-	kind("delay-too-long", "the wait before a retry must not exceed the configured backoff and its cap"),
+	kind("delay-too-long", "the wait before a retry must not exceed the configured backoff and its cap").with(Traits{Overload: DuringDelay}),
 	kind("no-jitter", "waits before retries must vary at random, so that callers do not retry in step").note("Too many delays are equal."),
 	kind("uneven-jitter", "waits before retries must be distributed uniformly over the range that the jitter allows").
 		note("A correct caller shows this anomaly by chance once in a million histories."),
@@ -65,7 +65,7 @@ var idempotency = []Kind{
 	kind("balance-mismatch", "the balance of each account must be what the transfers in the ledger make it"),
 	staleRead.note("Balances lack a transfer that was confirmed before their read began."),
 	kind("payload-mismatch-accepted", "a request that reuses the idempotency key of a different request must be refused"),
-	kind("different-reply", "a repeated request must get the reply of the first one"),
+	kind("different-reply", "a repeated request must get the reply of the first one").with(Traits{Fate: "succeeded with different results"}),
 	kind("false-conflict", "a request may be refused as a conflict only if a different request has used its idempotency key"),
 	kind("false-progress", "a request may be refused as in progress only while another with its idempotency key is"),
 	kind("stuck-in-progress", "an abandoned request must stop blocking its idempotency key in time").note("The time is set by the option `takeover`. With records of `claim`, it is judged during faults, too."),
@@ -75,7 +75,12 @@ var idempotency = []Kind{
 	kind("error-not-repeated", "a service that stores errors must answer a repeated request with the error of the first one").
 		note("The repeated request succeeded, or got another error."),
 	duplicateDelivery.reword("the receiver downstream must apply an effect only once, however often it is sent"),
-	kind("undelivered-effect", "each effect must arrive downstream once the faults are over").note("An overdue read downstream lacks it."),
+	kind("undelivered-effect", "each effect must arrive downstream once the faults are over").note("An overdue read downstream lacks it.").
+		with(Traits{
+			Measure: Deliveries, Overload: AtLastOp,
+			Fate:   "took effect, but that effect never arrived downstream",
+			Remark: "so the service never sent the committed effect, or a broker or a worker dropped it",
+		}),
 	kind("delivery-from-nowhere", "only the effects that a service has committed may arrive downstream"),
 	kind("expired-early", "an idempotency key must be remembered until its retention time is over"),
 	kind("not-expired", "an idempotency key must be forgotten when its time is over").note("The service still had the key after `retention` and `sweep`."),

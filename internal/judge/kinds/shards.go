@@ -16,7 +16,8 @@ var atomicCommit = []Kind{
 	kind("early-release", "a participant that voted yes must keep the transaction's locks until it knows the decision"),
 	kind("deadlock", "transactions must not wait for each other's locks in a circle").note("Reported only with `prevents-deadlocks`."),
 	kind("AC5-undecided", "a participant that voted yes must remember the transaction, even across restarts, and finally commit or abort it").note("At the end, such a participant has no decision, or a node has an old transaction."),
-	kind("AC4-needless-abort", "a transaction must commit if all participants voted yes, no fault was in force and no answer was late"),
+	kind("AC4-needless-abort", "a transaction must commit if all participants voted yes, no fault was in force and no answer was late").
+		with(Traits{Overload: DuringOps}),
 	unavailable.note("A node refuses transactions on lists, although it is in contact with all participants that they need."),
 	misclassified.note("A transaction fails as `expired` too early, or as `overdrawn` although the payer had enough."),
 	stalled.note("A coordinator does not decide, or a participant in contact with it does not finish a transaction, within `progress`."),
@@ -24,7 +25,7 @@ var atomicCommit = []Kind{
 }
 
 var partitioning = []Kind{
-	kind("two-maps-in-epoch", "an epoch has one shard map"),
+	kind("two-maps-in-epoch", "an epoch has one shard map").with(Traits{Secondary: true}),
 	kind("two-owners", "a key has one owner at a time: the old owner must release a shard before the new one takes it"),
 	kind("serve-without-ownership", "a node may only serve shards that it owns"),
 	kind("serve-after-handover", "a node must stop serving a shard once it has handed it over"),

@@ -16,12 +16,13 @@ var listAppend = slices.Concat([]Kind{
 	garbageRead,
 	kind("duplicate-elements", "an element that was appended once must be in the list once"),
 	g1a,
-	kind("dirty-update", "a committed append must not follow an append of a failed transaction"),
-	kind("incompatible-order", "a list only grows at its end, so of two reads one must be the beginning of the other"),
+	kind("dirty-update", "a committed append must not follow an append of a failed transaction").with(Traits{Secondary: true}),
+	kind("incompatible-order", "a list only grows at its end, so of two reads one must be the beginning of the other").with(Traits{Measure: Elements}),
 	futureRead,
 	internal,
 	nonRepeatableRead,
-	kind("lost-append", "an acknowledged append must stay in its list").note("The final reads lack the appended element."),
+	kind("lost-append", "an acknowledged append must stay in its list").note("The final reads lack the appended element.").
+		with(Traits{Story: Missing, Measure: Elements}),
 	partialRead,
 	overwrittenUpdate,
 	gCursor,
@@ -64,13 +65,16 @@ func cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime Kind) []Kind 
 	return []Kind{
 		g0.note("A cycle of write-write dependencies (ww) only."),
 		g1c.note("A cycle of write-write (ww) and write-read (wr) dependencies."),
-		kind("fractured-read", "a transaction must see all writes of another, or none").note("A transaction saw one write of another, and missed another."),
+		kind("fractured-read", "a transaction must see all writes of another, or none").note("A transaction saw one write of another, and missed another.").
+			with(Traits{Story: Fractured}),
 		nonMonotonicRead.reword("a transaction that has seen a write of another must see all of that one's writes from then on").
 			note("A fractured read that missed the write after it had seen the other."),
 		kind("causality-violation", "a transaction that sees a write must see all that its writer had seen").note("A transaction missed a write that precedes it through reads."),
-		kind("G-single-item", "a transaction must see all writes of the transactions on which it depends").note("A cycle with exactly one read-write dependency (rw): read skew, or a stale read."),
+		kind("G-single-item", "a transaction must see all writes of the transactions on which it depends").note("A cycle with exactly one read-write dependency (rw): read skew, or a stale read.").
+			with(Traits{Story: Fractured}),
 		longFork.note("A `prefix-cycle` with several read-write dependencies (rw)."),
-		kind("prefix-cycle", prefix).note("A cycle in which each read-write dependency (rw) directly follows a write-read dependency (wr)."),
+		kind("prefix-cycle", prefix).note("A cycle in which each read-write dependency (rw) directly follows a write-read dependency (wr).").
+			with(Traits{Secondary: true}),
 		kind("G-nonadjacent-item", serial).note("A cycle with several read-write dependencies (rw), none directly after another."),
 		kind("G2-item", serial).note("A cycle with two read-write dependencies (rw) in a row: write skew."),
 
@@ -78,9 +82,10 @@ func cycles(g0Process, g0Realtime, gSingleProcess, gSingleRealtime Kind) []Kind 
 		g1cProcess,
 		gSingleProcess,
 		kind("fractured-read-process", "a transaction must see all writes of its client's earlier transactions"),
-		kind("causality-violation-process", "a transaction must see every write that precedes it through reads and the order of each client"),
-		kind("long-fork-process", longFork.Rule+withProcess),
-		kind("prefix-cycle-process", prefix+withProcess),
+		kind("causality-violation-process", "a transaction must see every write that precedes it through reads and the order of each client").
+			with(Traits{Secondary: true}),
+		kind("long-fork-process", longFork.Rule+withProcess).with(Traits{Secondary: true}),
+		kind("prefix-cycle-process", prefix+withProcess).with(Traits{Secondary: true}),
 		kind("G-nonadjacent-item-process", serial+withProcess),
 		kind("G2-item-process", serial+withProcess),
 

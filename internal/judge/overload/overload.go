@@ -8,47 +8,40 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // margin is how long before an anomaly's first op late nodes can still be its cause. They may
 // have a backlog to work off.
 const margin = 10 * time.Second
 
-// passing are the kinds of anomalies that are over with their last op. Other kinds may cite only the
-// start of something that is still missing at the end of the run.
-var passing = append([]string{"unavailable", "AC4-needless-abort"}, delays...)
-
-// delays are the kinds of anomalies for which IsDelay is true.
-var delays = []string{"late-answer", "delay-too-long"}
-
 // Explains reports whether late nodes can be the cause of an anomaly in h, whose timeline is t. The kind of
 // the anomaly must be one that reports slow nodes. They explain nothing that ends while a node is in a crash loop.
 func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int) bool {
-	family, name, _ := strings.Cut(kind, ":")
+	when, name := conditionOf(kind)
 	switch {
-	case family == "no-operations", family == "trigger-not-fired":
+	case when == kinds.NeverOverload:
 		return false
-	case family == "fault-not-verified", family == "fault-not-cured":
+	case when == kinds.AtInjections, when == kinds.AtHeals:
 		attempts := Attempts(h, t, kind)
 		return len(attempts) > 0 && !slices.ContainsFunc(attempts, func(a Attempt) bool { return a.Refused || a.Obstacles != nil || a.exited || !a.late })
-	case !IsDelay(kind) && len(looping(t, endOf(ops), until(family, ops))) > 0:
+	case !IsDelay(kind) && len(looping(t, endOf(ops), until(when, ops))) > 0:
 		return false
-	case family == "few-operations" && name != "":
+	case when == kinds.UnderFault && name != "":
 		return slices.ContainsFunc(t.Faults.OfKind(name), func(f timeline.Fault) bool {
 			return f.Verified && t.LateBetween(f.InForce, f.Cure, 0) &&
 				first(h, f.InForce, f.Cure, func(i int) bool { return h.Type(i) == histories.OK }) >= 0
 		})
-	case family == "never-ok" && len(ops) == 0: // a system that has refused every call was not too slow
+	case when == kinds.IfTimedOut && len(ops) == 0: // a system that has refused every call was not too slow
 		return first(h, 0, -1, func(i int) bool { return h.F(i) == name && h.Type(i) == histories.Info }) >= 0
-	case family == "final-never-ok":
+	case when == kinds.InFinalPhase:
 		return t.LateBetween(max(0, first(h, 0, -1, h.Final)), -1, margin)
 	case len(ops) == 0:
 		return true
-	case family == "undelivered-effect", family == jobs.Stalled: // its last op is the end of a long wait, in which nothing arrived
+	case when == kinds.AtLastOp:
 		return t.LateBetween(slices.Max(ops), slices.Max(ops), 2*margin)
-	case slices.Contains(passing, family):
+	case passes(when):
 		return t.LateBetween(slices.Min(ops), slices.Max(ops), margin)
 	}
 	return t.LateBetween(slices.Min(ops), -1, margin)
@@ -56,7 +49,16 @@ func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int)
 
 // IsDelay reports whether an anomaly of this kind is nothing but a measured delay. Exits and prompt errors then
 // say nothing about its cause.
-func IsDelay(kind string) bool { return slices.Contains(delays, kind) }
+func IsDelay(kind string) bool { return kinds.TraitsOf(kind).Overload == kinds.DuringDelay }
+
+// conditionOf returns the condition under which overload explains a kind of anomaly, and the part of the kind after its colon.
+func conditionOf(kind string) (when kinds.Overload, name string) {
+	family, name, _ := strings.Cut(kind, ":")
+	return kinds.TraitsOf(family).Overload, name
+}
+
+// passes reports whether an anomaly with this condition is over with its last op.
+func passes(when kinds.Overload) bool { return when == kinds.DuringOps || when == kinds.DuringDelay }
 
 // endOf returns the last of the ops of an anomaly. One without ops is about the whole history.
 func endOf(ops []int) int {
@@ -67,8 +69,8 @@ func endOf(ops []int) int {
 }
 
 // until returns the op up to which an anomaly may have lasted.
-func until(family string, ops []int) int {
-	if slices.Contains(passing, family) {
+func until(when kinds.Overload, ops []int) int {
+	if passes(when) {
 		return endOf(ops)
 	}
 	return histories.Never
@@ -109,16 +111,16 @@ type Check struct {
 // Attempts returns the attempts behind an anomaly of the kind fault-not-verified:K or fault-not-cured:K. It
 // returns nil if some injection was verified, since the anomaly then means that the faults met no traffic.
 func Attempts(h histories.History, t *timeline.Timeline, kind string) (all []Attempt) {
-	family, name, _ := strings.Cut(kind, ":")
+	when, name := conditionOf(kind)
 	for _, f := range t.Faults.OfKind(name) {
 		switch {
-		case family == "fault-not-verified" && f.Verified:
+		case when == kinds.AtInjections && f.Verified:
 			return nil
-		case family == "fault-not-verified":
+		case when == kinds.AtInjections:
 			a := attempt(h, t, f, f.Inject, h.Pair(f.Inject))
 			a.late = t.LateBetween(f.Inject, f.Cure, 0)
 			all = append(all, a)
-		case family == "fault-not-cured" && f.Over >= 0 && !f.CuredWell:
+		case when == kinds.AtHeals && f.Over >= 0 && !f.CuredWell:
 			a := attempt(h, t, f, f.Cure, f.Over)
 			a.late = t.LateBetween(f.Cure, f.Over, 0)
 			all = append(all, a)

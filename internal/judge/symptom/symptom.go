@@ -27,15 +27,15 @@ func (k Key) Compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Story, other.Story), cmp.Compare(k.Cause, other.Cause), cmp.Compare(k.Shape, other.Shape), cmp.Compare(k.Service, other.Service))
 }
 
-// undoing are the kinds by which checkers report that acknowledged writes were undone. The workload decides among them.
-var undoing = []string{"lost", "lost-write", "stale-read", kinds.Nonlinearizable, "version-conflict", "version-order"}
+// undone stands for all kinds by which checkers report that acknowledged writes were undone. The workload decides among them.
+const undone = "lost"
 
 // Story returns the kind that stands for all kinds that tell the same story about damage of that shape. For example, a register
 // with a dirty read has a stale read or no linearization, depending on the calls around it.
 func Story(kind, shape string) string {
 	switch {
-	case shape == string(extent.Gaps) && slices.Contains(undoing, kind):
-		return undoing[0]
+	case shape == string(extent.Gaps) && kinds.TraitsOf(kind).Undoes:
+		return undone
 	case shape != "" && kind == "stale-read":
 		return kinds.Nonlinearizable
 	}
@@ -46,7 +46,7 @@ func Story(kind, shape string) string {
 const Exit = "unplanned-crash"
 
 // IsCrash reports whether an anomaly of this kind means that a process has ended by itself.
-func IsCrash(kind string) bool { return kind == Exit || kind == "node-panic" }
+func IsCrash(kind string) bool { return kinds.TraitsOf(kind).Crash != kinds.NoCrash }
 
 // panicFollows is the greatest number of lines from a logger's fatal line to its panic. The logger may write a stack
 // between them. A line further back probably belongs to another defect.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // adapted is a history in the terms of a checker. Its ops have the indices of the original ones.
@@ -19,16 +20,16 @@ type adapted struct {
 
 // adapt returns h with the known names of other test suites replaced by those of a workload, and
 // without administrative operations. A workload without operations stands for any.
-func adapt(h histories.History, w workload) (a adapted, err error) {
+func adapt(h histories.History, w meaning.Set) (a adapted, err error) {
 	s := surveyOf(h)
 	a.survey = s
 	finals, hidden := map[string]string{}, map[string]bool{}
 	for _, c := range s.ops {
 		switch f := s.finalForm(c, w); {
-		case w.has(c.name):
+		case w.Has(c.name):
 		case f != "":
 			finals[c.name] = f
-		case s.isAdministrative(c) && w.number != "term": // any operation may show a term
+		case s.isAdministrative(c) && w.Number != "term": // any operation may show a term
 			a.hidden, hidden[c.name] = append(a.hidden, c.name), true
 		}
 	}
@@ -44,7 +45,7 @@ func adapt(h histories.History, w workload) (a adapted, err error) {
 			if f, ok := finals[op.F]; ok {
 				// The mark would make a counter eventual, and so excuse its earlier reads. It would
 				// also take a read of a register out of its session.
-				op.F, op.Final = f, op.Final || s.of(op.F).answered != number && !w.is(joinsKeys)
+				op.F, op.Final = f, op.Final || s.of(op.F).answered != number && !w.Is(meaning.JoinsKeys)
 			} else if hidden[op.F] {
 				hide(op)
 			}
@@ -54,16 +55,16 @@ func adapt(h histories.History, w workload) (a adapted, err error) {
 		}
 		a.survey = s.ofEdited(h)
 	}
-	if w.is(locks) || w.ops == nil && a.of("acquire").succeeded {
+	if w.Is(meaning.Locks) || w.Ops == nil && a.of("acquire").succeeded {
 		err = a.adaptLock(w)
 	}
-	if w.is(nullIsEmpty) {
+	if w.Is(meaning.NullIsEmpty) {
 		err = a.adaptBank()
 	}
-	if w.is(joinsKeys) && a.ofRun {
+	if w.Is(meaning.JoinsKeys) && a.ofRun {
 		a.adaptSiblings()
 	}
-	if w.is(hasSessions) && !a.ofRun {
+	if w.Is(meaning.HasSessions) && !a.ofRun {
 		err = a.adaptSessions()
 	}
 	return a, err
@@ -101,14 +102,14 @@ func (s *survey) ofEdited(h histories.History) *survey {
 }
 
 // finalForm returns the operation of a workload for which a name such as final-read stands, or "".
-func (s *survey) finalForm(c *calls, w workload) string {
+func (s *survey) finalForm(c *calls, w meaning.Set) string {
 	f, ok := finalOf(c.name)
 	returnsAllAtLast := f == "read" && c.answered == list && s.of("read").answered&structured == 0 && s.of("write").succeeded
-	switch anyWorkload := w.ops == nil; {
+	switch anyWorkload := w.Ops == nil; {
 	case !ok:
-	case returnsAllAtLast && (w.has("strong-read") || anyWorkload && s.of("read").answered != 0):
+	case returnsAllAtLast && (w.Has("strong-read") || anyWorkload && s.of("read").answered != 0):
 		return "strong-read"
-	case anyWorkload, w.has(f), f == "read" && w.has("txn"): // a read of micro-operations becomes a txn
+	case anyWorkload, w.Has(f), f == "read" && w.Has("txn"): // a read of micro-operations becomes a txn
 		return f
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // adaptBank gives the balance 0 to each account that a read returns as null.
@@ -48,7 +49,7 @@ func (j *judgement) doubtNullBalances() string {
 // otherAccounts finds reads of a bank that do not return its accounts, or only those that they name.
 func (j *judgement) otherAccounts() misfit {
 	reads := j.of("read").sample
-	if !j.w.is(keepsAccounts) || len(reads) == 0 {
+	if !j.w.Is(meaning.KeepsAccounts) || len(reads) == 0 {
 		return misfit{}
 	}
 	accounts := map[string]bool{}

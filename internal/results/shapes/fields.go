@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // trialsMax is the number of fields that are tried in one role. Each trial is a whole check.
@@ -43,12 +44,12 @@ func roleInWords(role string) string {
 // valueless returns why the checker had no values to compare, or "".
 func (j *judgement) valueless() string {
 	first, needed := -1, false
-	for _, o := range j.w.ops {
-		c := j.of(o.name)
-		if o.role == writes && c.succeeded && c.asked == 0 && (c.answered == 0 || !j.w.is(lateValues)) {
-			return fmt.Sprintf("no %s is invoked with a value, such as op %d, so the checker has nothing to compare", o.name, c.sample[0].Begin)
+	for _, o := range j.w.Ops {
+		c := j.of(o.Name)
+		if o.Role == meaning.Writes && c.succeeded && c.asked == 0 && (c.answered == 0 || !j.w.Is(meaning.LateValues)) {
+			return fmt.Sprintf("no %s is invoked with a value, such as op %d, so the checker has nothing to compare", o.Name, c.sample[0].Begin)
 		}
-		if needed = needed || o.role != plain; c.succeeded {
+		if needed = needed || o.Role != meaning.Plain; c.succeeded {
 			first = c.sample[0].End
 		}
 	}
@@ -80,7 +81,7 @@ func (j *judgement) doubtValues() string {
 // refusesUpdates reports whether clients have tried updates with values, and none has succeeded.
 func (j *judgement) refusesUpdates() (tried bool) {
 	for call := range j.h.Spans() {
-		if !slices.ContainsFunc(j.w.ops, func(o operation) bool { return o.name == j.h.F(call.Begin) && !o.observes() }) {
+		if !slices.ContainsFunc(j.w.Ops, func(o meaning.Operation) bool { return o.Name == j.h.F(call.Begin) && !o.Observes() }) {
 			continue
 		}
 		if call.Outcome == histories.OK {
@@ -94,30 +95,30 @@ func (j *judgement) refusesUpdates() (tried bool) {
 // valueCandidates returns the fields that calls have only where they lack a value.
 func (j *judgement) valueCandidates() (names []string) {
 	var written kind
-	for _, o := range j.w.ops {
-		if o.role == writes {
-			written |= j.of(o.name).asked
+	for _, o := range j.w.Ops {
+		if o.Role == meaning.Writes {
+			written |= j.of(o.Name).asked
 		}
 	}
-	for _, o := range j.w.ops {
+	for _, o := range j.w.Ops {
 		allowed := ^boolean
 		switch {
 		case !decides(j.result):
-		case o.role == plain:
+		case o.Role == meaning.Plain:
 			continue
-		case o.role == returnsAll, o.role == transacts:
+		case o.Role == meaning.ReturnsAll, o.Role == meaning.Transacts:
 			allowed = list
-		case written != 0 && o.role != swaps:
+		case written != 0 && o.Role != meaning.Swaps:
 			allowed = written | list
 		}
 		instead, beside := fields{}, fields{}
-		for _, call := range j.withAnomalies(j.of(o.name)) {
+		for _, call := range j.withAnomalies(j.of(o.Name)) {
 			op := call.End
-			if o.role == writes || o.role == swaps {
+			if o.Role == meaning.Writes || o.Role == meaning.Swaps {
 				op = call.Begin
 			}
 			into := beside
-			if value := j.h.Value(op); isBlank(value) || o.role == transacts && bytes.Equal(value, j.h.Value(call.Begin)) {
+			if value := j.h.Value(op); isBlank(value) || o.Role == meaning.Transacts && bytes.Equal(value, j.h.Value(call.Begin)) {
 				into = instead
 			}
 			for name, value := range j.additional(op) {
@@ -161,39 +162,39 @@ func (j *judgement) doubtFields() string {
 	if why := j.tryFields(j.keyCandidates(), "key"); why != "" {
 		return why
 	}
-	if ids := j.of("generate"); j.w.is(distinguishes) && j.result.Verdict == checker.Valid && jsontext.Field(j.h.Value(ids.latest.End), "id") != nil {
+	if ids := j.of("generate"); j.w.Is(meaning.Distinguishes) && j.result.Verdict == checker.Valid && jsontext.Field(j.h.Value(ids.latest.End), "id") != nil {
 		if why := j.tryFields([]string{"id"}, "value"); why != "" { // other members may hide a repeated id
 			return why
 		}
 	}
-	if reads := j.of("read"); j.w.is(judgesFinals) && reads.succeeded {
+	if reads := j.of(j.w.Reader()); j.w.Is(meaning.JudgesFinals) && reads.succeeded {
 		marks := j.additional(reads.latest.Begin)
 		names := slices.DeleteFunc(marks.names(), func(name string) bool { return !marksFinal(name, marks[name]) })
 		if why := j.tryFields(names, "final"); why != "" {
 			return why
 		}
 	}
-	if j.w.number == "" || j.result.Verdict == checker.Invalid || j.w.is(locks) && decides(j.result) {
+	if j.w.Number == "" || j.result.Verdict == checker.Invalid || j.w.Is(meaning.Locks) && decides(j.result) {
 		return ""
 	}
 	var names []string
 	for _, c := range j.ops[:min(len(j.ops), renamesMax)] {
-		if c.succeeded && j.fieldsOf(c.latest)[j.w.number] == nil {
+		if c.succeeded && j.fieldsOf(c.latest)[j.w.Number] == nil {
 			names = append(names, j.numberCandidates(c)...)
 		}
 	}
 	slices.Sort(names)
 	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		return decides(j.result) && !hasWord(name, growing...) && !hasWord(name, j.w.number)
+		return decides(j.result) && !hasWord(name, growing...) && !hasWord(name, j.w.Number)
 	})
-	return j.tryFields(names, j.w.number)
+	return j.tryFields(names, j.w.Number)
 }
 
 // keyCandidates returns the fields that all calls have, and that may name their objects. Such a
 // field has a name like lock, or its values belong neither to single calls nor to single processes.
 func (j *judgement) keyCandidates() (names []string) {
-	mayRepeatValues := j.w.is(joinsKeys) && j.result.Verdict == checker.Unknown // values repeat if several keys are taken for one
-	if len(j.h.Keys()) > 0 || !decides(j.result) && !mayRepeatValues || j.w.ops[0].role == transacts {
+	mayRepeatValues := j.w.Is(meaning.JoinsKeys) && j.result.Verdict == checker.Unknown // values repeat if several keys are taken for one
+	if len(j.h.Keys()) > 0 || !decides(j.result) && !mayRepeatValues || j.w.Ops[0].Role == meaning.Transacts {
 		return nil
 	}
 	type use struct {
@@ -201,10 +202,10 @@ func (j *judgement) keyCandidates() (names []string) {
 		value   string
 	}
 	uses, calls := map[string][]use{}, 0
-	for _, o := range j.w.ops {
-		for _, call := range j.of(o.name).sample {
+	for _, o := range j.w.Ops {
+		for _, call := range j.of(o.Name).sample {
 			has := j.additional(call.Begin)
-			if j.w.is(locks) {
+			if j.w.Is(meaning.Locks) {
 				has = j.fieldsAndValue(invocationOf(call.Begin))
 			}
 			for name, value := range has {
@@ -240,7 +241,7 @@ func (j *judgement) numberCandidates(c *calls) (names []string) {
 	varies := map[string]bool{}
 	for _, call := range c.sample {
 		has := j.fieldsOf(call)
-		if answer := j.h.Value(call.End); j.w.is(locks) && !bytes.Equal(answer, j.h.Value(call.Begin)) && kindOf(answer) == number {
+		if answer := j.h.Value(call.End); j.w.Is(meaning.Locks) && !bytes.Equal(answer, j.h.Value(call.Begin)) && kindOf(answer) == number {
 			has["value"] = answer
 		}
 		if first == nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
@@ -38,7 +39,7 @@ type Guard struct {
 type judgement struct {
 	Guard
 	ctx      context.Context
-	w        workload
+	w        meaning.Set
 	original histories.History
 	adapted
 	result checker.Result
@@ -61,7 +62,7 @@ func (g Guard) Check(ctx context.Context, h histories.History) checker.Result {
 
 func (g Guard) check(ctx context.Context, h histories.History) checker.Result {
 	j := g.judge(ctx, h)
-	if j.w.ops == nil || ctx.Err() != nil {
+	if j.w.Ops == nil || ctx.Err() != nil {
 		return j.result
 	}
 	for _, doubt := range []func() string{
@@ -87,12 +88,12 @@ func (g Guard) judge(ctx context.Context, h histories.History) *judgement {
 	j := &judgement{Guard: g, ctx: ctx, original: h}
 	c, err := g.Make(g.Choice)
 	w, known := workloadOf(g.Choice)
-	if g.Foreign || known && w.is(judgesRecords) && hasRecords(h) {
-		w, known = workload{}, false
+	if g.Foreign || known && w.Is(meaning.JudgesRecords) && hasRecords(h) {
+		w, known = meaning.Set{}, false
 	}
 	if err == nil && known {
 		j.adapted, err = adapt(h, w)
-		if err == nil && w.is(joinsKeys) {
+		if err == nil && w.Is(meaning.JoinsKeys) {
 			j.adaptPairs(g.NoTuples)
 		}
 		h = j.h
@@ -129,7 +130,7 @@ func (j *judgement) tryOn(c all.Choice, rs Renames, independent bool) checker.Re
 	g := j.Guard
 	g.Choice = c
 	other := g.judge(j.ctx, h)
-	if other.w.ops == nil || other.valueless() != "" || other.misfit().why != "" {
+	if other.w.Ops == nil || other.valueless() != "" || other.misfit().why != "" {
 		return checker.Result{}
 	}
 	return other.result
@@ -164,9 +165,10 @@ func (j *judgement) otherWorkload() string {
 	if err != nil {
 		return ""
 	}
+	registers, _ := workloadOf(all.Choice{Checker: "linearizable"})
 	fitsToo := slices.ContainsFunc(w.Fits, func(c all.Choice) bool {
 		other, _ := workloadOf(c)
-		return slices.Equal(other.ops, j.w.ops) || j.w.is(joinsKeys) && slices.Equal(other.ops, registers.ops)
+		return slices.Equal(other.Ops, j.w.Ops) || j.w.Is(meaning.JoinsKeys) && slices.Equal(other.Ops, registers.Ops)
 	})
 	if _, err := j.Make(w.Fits[0]); fitsToo || err != nil {
 		return ""
@@ -181,7 +183,7 @@ func Guess(h histories.History) (all.Workload, error) {
 	if err == nil && !slices.ContainsFunc(w.Fits, func(c all.Choice) bool { return strings.HasPrefix(c.Checker, "lock") }) {
 		return w, nil
 	}
-	a, failed := adapt(h, workload{})
+	a, failed := adapt(h, meaning.Set{})
 	if failed != nil || a.ofRun && a.token == "" { // the run's own checkers know its other operations
 		return w, err
 	}

@@ -7,13 +7,14 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // doubtTuples returns why the pairs in a register may be [key value] tuples, or "". Their first
 // elements must look like keys: they are text, or several values share one.
 func (j *judgement) doubtTuples() string {
 	writes := j.of("write")
-	if j.NoTuples || j.split || j.result.Verdict != checker.Invalid || !j.w.is(matches) || writes.asked != list || writes.keyed {
+	if j.NoTuples || j.split || j.result.Verdict != checker.Invalid || !j.w.Is(meaning.Matches) || writes.asked != list || writes.keyed {
 		return ""
 	}
 	valueOf, likeKeys := map[string]string{}, false
@@ -37,7 +38,7 @@ func (j *judgement) doubtTuples() string {
 // value of every key.
 func (j *judgement) initOfKeys() misfit {
 	init, _ := OptionOf(j.Choice.Options, "init")
-	if j.Choice.Checker != "linearizable" || j.w.ops[0].role == transacts || j.result.Verdict != checker.Invalid || kindOf([]byte(init)) != object {
+	if j.Choice.Checker != "linearizable" || j.w.Ops[0].Role == meaning.Transacts || j.result.Verdict != checker.Invalid || kindOf([]byte(init)) != object {
 		return misfit{}
 	}
 	ops := j.result.Anomalies[0].Ops
@@ -49,7 +50,7 @@ func (j *judgement) initOfKeys() misfit {
 
 // listsOfKeys finds a micro-operation whose key is a list of the keys of others.
 func (j *judgement) listsOfKeys() misfit {
-	if j.w.ops[0].role != transacts || j.result.Verdict != checker.Invalid {
+	if j.w.Ops[0].Role != meaning.Transacts || j.result.Verdict != checker.Invalid {
 		return misfit{}
 	}
 	keys, listed := map[string]bool{}, []sighting(nil)
@@ -68,25 +69,25 @@ func (j *judgement) listsOfKeys() misfit {
 
 // withoutKeys finds calls without a key that are not about an object of their own.
 func (j *judgement) withoutKeys() misfit {
-	var keyed, keyless []operation
-	for _, o := range j.w.ops {
-		if j.of(o.name).keyed {
+	var keyed, keyless []meaning.Operation
+	for _, o := range j.w.Ops {
+		if j.of(o.Name).keyed {
 			keyed = append(keyed, o)
 		}
-		if j.of(o.name).keyless >= 0 {
+		if j.of(o.Name).keyless >= 0 {
 			keyless = append(keyless, o)
 		}
 	}
-	changes := func(o operation) bool { return !o.observes() }
+	changes := func(o meaning.Operation) bool { return !o.Observes() }
 	onlyReads := !slices.ContainsFunc(keyless, changes) && slices.ContainsFunc(keyed, changes)
-	oneSided := len(keyless) == 1 && slices.ContainsFunc(keyed, func(o operation) bool { return o != keyless[0] })
-	if i := slices.IndexFunc(keyless, func(o operation) bool { return !slices.Contains(keyed, o) }); i >= 0 && len(keyed) > 0 {
+	oneSided := len(keyless) == 1 && slices.ContainsFunc(keyed, func(o meaning.Operation) bool { return o != keyless[0] })
+	if i := slices.IndexFunc(keyless, func(o meaning.Operation) bool { return !slices.Contains(keyed, o) }); i >= 0 && len(keyed) > 0 {
 		keyless[0], oneSided = keyless[i], true
 	}
-	if len(keyless) == 0 || !onlyReads && (!oneSided || j.result.Verdict != checker.Invalid || j.w.is(keepsAccounts)) {
+	if len(keyless) == 0 || !onlyReads && (!oneSided || j.result.Verdict != checker.Invalid || j.w.Is(meaning.KeepsAccounts)) {
 		return misfit{}
 	}
-	return misfit{why: fmt.Sprintf("%s has no key, but calls of %s have one: the checker cannot tell its object", j.show(j.of(keyless[0].name).keyless), keyed[0].name)}
+	return misfit{why: fmt.Sprintf("%s has no key, but calls of %s have one: the checker cannot tell its object", j.show(j.of(keyless[0].Name).keyless), keyed[0].Name)}
 }
 
 // retypedKeys finds an anomaly of a key that only reads have, while other calls have that key in
@@ -98,7 +99,7 @@ func (j *judgement) retypedKeys() misfit {
 	op := j.result.Anomalies[0].Ops[0]
 	key, twin := j.h.Key(op), -1
 	for call := range j.h.Spans() {
-		updates := slices.ContainsFunc(j.w.ops, func(o operation) bool { return o.name == j.h.F(call.Begin) && !o.observes() })
+		updates := slices.ContainsFunc(j.w.Ops, func(o meaning.Operation) bool { return o.Name == j.h.F(call.Begin) && !o.Observes() })
 		switch other := j.h.Key(call.Begin); {
 		case !updates:
 		case bytes.Equal(other, key):

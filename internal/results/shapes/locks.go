@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // lockNames says under which names the calls on a lock have their tokens and owners.
@@ -23,7 +24,7 @@ type lockNames struct {
 // one process.
 //
 // Owners count for the checker lock, and for the models owner-mutex and reentrant-mutex.
-func (a *adapted) adaptLock(w workload) error {
+func (a *adapted) adaptLock(w meaning.Set) error {
 	var ownerNamed []string
 	for _, call := range a.of("acquire").sample {
 		has := a.fieldsOf(call)
@@ -38,7 +39,7 @@ func (a *adapted) adaptLock(w workload) error {
 		}
 	}
 	var processes map[int]histories.Process
-	if len(ownerNamed) > 0 && w.is(owned) {
+	if len(ownerNamed) > 0 && w.Is(meaning.Owned) {
 		a.owner = slices.MinFunc(ownerNamed, func(x, y string) int {
 			return slices.Index(ownerNames, normal(x)) - slices.Index(ownerNames, normal(y))
 		})
@@ -57,7 +58,7 @@ func (a *adapted) adaptLock(w workload) error {
 			if n := asNumber(token); n != nil {
 				token = n
 			}
-			if op.Value = token; w.is(owned) || w.ops == nil {
+			if op.Value = token; w.Is(meaning.Owned) || w.Ops == nil {
 				op.Value = fmt.Appendf(nil, `{"token":%s}`, token)
 			}
 		}
@@ -175,7 +176,7 @@ func aboutTokens(a checker.Anomaly) bool { return strings.Contains(a.Kind, "toke
 
 // doubtOwners returns why the anomalies of a lock may be due to a wrong idea of its owners, or "".
 func (j *judgement) doubtOwners() string {
-	if !j.w.is(owned) || j.result.Verdict != checker.Invalid || slices.ContainsFunc(j.result.Anomalies, aboutTokens) {
+	if !j.w.Is(meaning.Owned) || j.result.Verdict != checker.Invalid || slices.ContainsFunc(j.result.Anomalies, aboutTokens) {
 		return ""
 	}
 	if j.owner == "" {
@@ -234,7 +235,7 @@ func (s *survey) fieldsAndValue(call histories.Span) fields {
 // option fenced=false says that they need not keep them.
 func (j *judgement) doubtTokens() string {
 	_, chosen := OptionOf(j.Choice.Options, "fenced")
-	if !j.w.is(locks) || chosen || j.Choice.Checker == "lock-holders" || j.result.Verdict == checker.Invalid {
+	if !j.w.Is(meaning.Locks) || chosen || j.Choice.Checker == "lock-holders" || j.result.Verdict == checker.Invalid {
 		return ""
 	}
 	if why := j.incomparableToken(); why != "" {

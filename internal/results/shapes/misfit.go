@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // misfit says how the values of a history differ from those of a workload.
@@ -45,12 +46,12 @@ func (j *judgement) doubtShapes() string {
 // unwrappingAdvice returns the flag with which a checker accepts reads whose objects it has refused,
 // or "". Only one member of the objects may be a candidate, since a wrong one can give a wrong verdict.
 func (j *judgement) unwrappingAdvice() string {
-	reads := j.of("read")
+	reads := j.of(j.w.Reader())
 	if j.result.Verdict != checker.Unknown || !reads.succeeded {
 		return ""
 	}
 	answer := j.h.Value(reads.latest.End)
-	if row, n := jsontext.Parts(answer); n > 0 && !j.w.is(matches) {
+	if row, n := jsontext.Parts(answer); n > 0 && !j.w.Is(meaning.Matches) {
 		answer = row[0]
 	}
 	var names []string
@@ -97,7 +98,7 @@ func (j *judgement) likelyMembers(row []byte) (best Renames) {
 // misfit returns the first way in which the values differ from those of the workload. A single
 // strange value among ordinary ones is no misfit: the system under test may have returned it.
 func (j *judgement) misfit() misfit {
-	if j.result.Verdict == checker.Unknown && !j.w.is(ignoresUnwritten) {
+	if j.result.Verdict == checker.Unknown && !j.w.Is(meaning.IgnoresUnwritten) {
 		return misfit{}
 	}
 	for _, find := range []func() misfit{j.withoutKeys, j.retypedKeys, j.listsOfKeys, j.initOfKeys, j.subkeyRows, j.otherValues, j.otherAccounts, j.batchedIDs} {
@@ -110,7 +111,7 @@ func (j *judgement) misfit() misfit {
 
 // otherValues finds reads and writes whose values cannot be compared: rows, batches and tuples.
 func (j *judgement) otherValues() misfit {
-	if !j.w.is(matches) || !j.mayHaveUnwritten() {
+	if !j.w.Is(meaning.Matches) || !j.mayHaveUnwritten() {
 		return misfit{}
 	}
 	v := j.values()
@@ -152,15 +153,15 @@ func (j *judgement) otherValues() misfit {
 		}
 		switch {
 		case len(fitting) == 0 && (j.result.Verdict == checker.Invalid || kindOf(s.value)&structured != 0 || isPart),
-			(!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] || j.w.is(ignoresUnwritten)) && v.wraps(s.value):
+			(!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] || j.w.Is(meaning.IgnoresUnwritten)) && v.wraps(s.value):
 			m.why = fmt.Sprintf("%s, which has another shape than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
 		case isPart:
 			m.why = fmt.Sprintf("%s, a part of the value of %s: want one value in each write, and reads that return it whole", returns, j.show(whole))
-		case v.joins(s.value, j.w.is(collects)):
+		case v.joins(s.value, j.w.Is(meaning.Collects)):
 			m = misfit{why: returns + ", the values of several writes in the place of one: want no batches"}
 		case len(retyped) > 1 && !matched:
 			m.why = fmt.Sprintf("%s, and no read returns a value as it was written, such as that of %s: want the same type in reads and writes", returns, j.show(v.example))
-		case retyped[string(s.value)] && j.w.is(ignoresUnwritten) && j.result.Verdict == checker.Valid:
+		case retyped[string(s.value)] && j.w.Is(meaning.IgnoresUnwritten) && j.result.Verdict == checker.Valid:
 			m.why = returns + ", a written value in another type, which the checker skips: want the same type in reads and writes"
 		case len(reshaped) > 1 && !matched:
 			m.why = fmt.Sprintf("%s, which has other members than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
@@ -175,10 +176,10 @@ func (j *judgement) otherValues() misfit {
 // readOfKey returns a read whose invocation selects some of the data, or -1. It names a part of a
 // written value, a member of the written objects, or an element or a range of the collection.
 func (j *judgement) readOfKey(v *values) int {
-	for _, o := range j.w.ops {
-		for _, call := range j.of(o.name).sample {
+	for _, o := range j.w.Ops {
+		for _, call := range j.of(o.Name).sample {
 			key := j.h.Value(call.Begin)
-			if !o.observes() || key == nil || bytes.Equal(key, j.h.Value(call.End)) || v.isWritten(key) && o.role != returnsAll {
+			if !o.Observes() || key == nil || bytes.Equal(key, j.h.Value(call.End)) || v.isWritten(key) && o.Role != meaning.ReturnsAll {
 				continue
 			}
 			sharesMember := false
@@ -186,13 +187,13 @@ func (j *judgement) readOfKey(v *values) int {
 				sharesMember = jsontext.Field(j.h.Value(v.example), string(name)) != nil
 				return !sharesMember
 			})
-			if o.role == returnsAll && isRange(key) {
+			if o.Role == meaning.ReturnsAll && isRange(key) {
 				return call.Begin
 			}
 			if part, n := jsontext.Parts(key); n > 0 {
 				key = part[0]
 			}
-			if _, isPart := v.parts[string(key)]; isPart || sharesMember || namesMember(key, j.h.Value(v.example)) || o.role == returnsAll && v.isWritten(key) {
+			if _, isPart := v.parts[string(key)]; isPart || sharesMember || namesMember(key, j.h.Value(v.example)) || o.Role == meaning.ReturnsAll && v.isWritten(key) {
 				return call.Begin
 			}
 		}
@@ -279,7 +280,7 @@ func (j *judgement) subkeyRows() (m misfit) {
 // [node, counter], but then all have one length, and they repeat the same places.
 func (j *judgement) batchedIDs() misfit {
 	ids := j.of("generate")
-	if !j.w.is(distinguishes) || j.result.Verdict == checker.Invalid || ids.answered&list == 0 {
+	if !j.w.Is(meaning.Distinguishes) || j.result.Verdict == checker.Invalid || ids.answered&list == 0 {
 		return misfit{}
 	}
 	type place struct{ op, at int }

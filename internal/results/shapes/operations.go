@@ -6,8 +6,11 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // renamesMax is the number of operations up to which a reason has a flag for each.
@@ -17,9 +20,9 @@ const renamesMax = 5
 // effect or has an answer.
 func (j *judgement) unknownOperations() (all []*calls) {
 	for _, c := range j.ops {
-		own := (j.ofRun || j.w.is(judgesRecords)) && slices.Contains(checker.OwnOperations, c.name)
+		own := (j.ofRun || j.w.Is(meaning.JudgesRecords)) && slices.Contains(checker.OwnOperations, c.name)
 		matters := c.succeeded || c.first >= 0 && j.result.Verdict != checker.Valid
-		if !j.w.has(c.name) && !own && matters && !j.judgedAsWrite(c) {
+		if !j.w.Has(c.name) && !own && matters && !j.judgedAsWrite(c) {
 			all = append(all, c)
 		}
 	}
@@ -30,7 +33,7 @@ func (j *judgement) unknownOperations() (all []*calls) {
 // may be right.
 func (j *judgement) judgedAsWrite(c *calls) bool {
 	mayRead := onlyReads(c.name) || c.succeeded && c.asked == 0 && j.result.Verdict == checker.Invalid && !among(overwriting, c.name)
-	if mayRead && j.w.is(othersWrite) {
+	if mayRead && j.w.Is(meaning.OthersWrite) {
 		return false
 	}
 	return !slices.ContainsFunc(c.sample, func(call histories.Span) bool {
@@ -38,10 +41,10 @@ func (j *judgement) judgedAsWrite(c *calls) bool {
 		case "session":
 			return j.h.Ext(call.End, "version") == nil && j.h.Ext(call.End, "idx") == nil
 		case "lock":
-			return j.w.number == "" || j.fieldsOf(call)["token"] == nil || hasWord(c.name, "acquire", "release", "lock", "unlock")
+			return j.w.Number == "" || j.fieldsOf(call)["token"] == nil || hasWord(c.name, "acquire", "release", "lock", "unlock")
 		}
-		return !j.w.is(othersWrite)
-	}) && (c.succeeded || j.w.is(othersWrite))
+		return !j.w.Is(meaning.OthersWrite)
+	}) && (c.succeeded || j.w.Is(meaning.OthersWrite))
 }
 
 // doubtOperations returns why operations that the workload lacks could change the verdict, or "".
@@ -55,10 +58,10 @@ func (j *judgement) doubtOperations() string {
 	for _, c := range unknownOps[:min(len(unknownOps), renamesMax)] {
 		names, skipping = append(names, fmt.Sprintf("%.40q", c.name)), append(skipping, Rename{Old: c.name})
 	}
-	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.names(), strings.Join(names, ", "), unknownOps[0].first)
-	skipsOwn := j.w.number == "" && slices.ContainsFunc(unknownOps, func(c *calls) bool { return slices.Contains(checker.OwnOperations, c.name) })
-	if j.w.is(judgesAnyName) && !skipsOwn {
-		if advice := j.otherWorkload(); advice != "" && j.result.Verdict == checker.Invalid && j.w.number == "" {
+	why := fmt.Sprintf("the checker has the operations %s, but not %s (op %d)", j.w.Names(), strings.Join(names, ", "), unknownOps[0].first)
+	skipsOwn := j.w.Number == "" && slices.ContainsFunc(unknownOps, func(c *calls) bool { return slices.Contains(checker.OwnOperations, c.name) })
+	if j.w.Is(meaning.JudgesAnyName) && !skipsOwn {
+		if advice := j.otherWorkload(); advice != "" && j.result.Verdict == checker.Invalid && j.w.Number == "" {
 			return why + advice
 		}
 		return ""
@@ -98,14 +101,14 @@ func (j *judgement) doubtAdministration() string {
 	for call := range h.Spans() {
 		name := h.F(call.Begin)
 		replacesData := !prepared && hasWord(name, preparing...) || hasWord(name, "teardown")
-		closes := j.w.is(locks) && hasWord(name, closing...)
+		closes := j.w.Is(meaning.Locks) && hasWord(name, closing...)
 		if call.Outcome == histories.Fail || !replacesData && !closes || !slices.Contains(j.hidden, name) {
 			continue
 		}
 		prepared = prepared || hasWord(name, preparing...)
 		unexplained := func(a checker.Anomaly) bool {
 			precedesCall := func(op int) bool { return op < call.End && (replacesData || h.Process(op) == h.Process(call.Begin)) }
-			return !slices.ContainsFunc(a.Ops, precedesCall) || slices.Max(a.Ops) < call.Begin || aboutTokens(a) || j.causeOf(a) == noUpdate
+			return !slices.ContainsFunc(a.Ops, precedesCall) || slices.Max(a.Ops) < call.Begin || aboutTokens(a) || j.causeOf(a) == kinds.NoUpdate
 		}
 		if !slices.ContainsFunc(j.result.Anomalies, unexplained) {
 			return fmt.Sprintf("the checker skips op %d (%.40s), which may have changed the object; if it did not, add %s", call.Begin, name, Renames{{Old: name}})
@@ -118,7 +121,7 @@ func (j *judgement) doubtAdministration() string {
 func (j *judgement) likelyRenames(unknownOps []*calls) (rs Renames) {
 	for _, c := range unknownOps {
 		name := j.likelyName(c, j.w)
-		if name == "read" && j.w.is(judgesFinals) && j.followsUpdates(c, j.w) {
+		if name == "read" && j.w.Is(meaning.JudgesFinals) && j.followsUpdates(c, j.w) {
 			name = "final-read"
 		}
 		if name != "" && c.name != "" {
@@ -129,43 +132,43 @@ func (j *judgement) likelyRenames(unknownOps []*calls) (rs Renames) {
 }
 
 // followsUpdates reports whether the calls c begin after all calls that change the object.
-func (s *survey) followsUpdates(c *calls, w workload) bool {
-	return !slices.ContainsFunc(w.ops, func(o operation) bool { return !o.observes() && s.of(o.name).last > c.first })
+func (s *survey) followsUpdates(c *calls, w meaning.Set) bool {
+	return !slices.ContainsFunc(w.Ops, func(o meaning.Operation) bool { return !o.Observes() && s.of(o.Name).last > c.first })
 }
 
 // likelyName returns the operation of a workload that the calls c resemble most, or "".
-func (s *survey) likelyName(c *calls, w workload) string {
-	if hasWord(c.name, unparalleled...) || hasWord(c.name, "append") && !w.is(collects) {
+func (s *survey) likelyName(c *calls, w meaning.Set) string {
+	if hasWord(c.name, unparalleled...) || hasWord(c.name, "append") && !w.Is(meaning.Collects) {
 		return ""
 	}
 	returns := c.answered != 0 && (c.asked == 0 || onlyReads(c.name))
 	removes := hasWord(c.name, "remove", "delete", "del", "clear", "reset", "dec", "decr", "decrement", "sub", "subtract")
 	best, most := "", 0
-	for _, o := range w.ops {
-		known, score := s.of(o.name), 0
-		switch o.role {
-		case returnsOne, returnsAny:
+	for _, o := range w.Ops {
+		known, score := s.of(o.Name), 0
+		switch o.Role {
+		case meaning.ReturnsOne, meaning.ReturnsAny:
 			score = oneIf(returns)
-		case returnsAll:
+		case meaning.ReturnsAll:
 			score = 2 * oneIf(returns && c.answered == list)
-		case writes:
+		case meaning.Writes:
 			score = oneIf(c.asked != 0 && !returns && !removes)
-		case transacts:
+		case meaning.Transacts:
 			score = oneIf(c.answered == list && s.namesMops(c))
-		case plain:
-			score = oneIf(len(w.ops) == 1 || o.name == "read" && returns)
+		case meaning.Plain:
+			score = oneIf(len(w.Ops) == 1 || o.Reads && returns)
 		}
-		if alike := known.succeeded && known.asked == c.asked && known.answered == c.answered; alike && !removes && (score > 0 || !w.is(locks) && o.role == plain && c.answered != 0) {
+		if alike := known.succeeded && known.asked == c.asked && known.answered == c.answered; alike && !removes && (score > 0 || !w.Is(meaning.Locks) && o.Role == meaning.Plain && c.answered != 0) {
 			score += 2
 		}
-		if resembles := slices.Contains(meanings(c.name), o.name) || hasWord(c.name, o.name); resembles && (score > 0 || o.role == plain || o.role == swaps || c.answered == 0) {
+		if resembles := slices.Contains(meanings(c.name), o.Name) || hasWord(c.name, o.Name); resembles && (score > 0 || o.Role == meaning.Plain || o.Role == meaning.Swaps || c.answered == 0) {
 			score += 4
 		}
-		if o.name == "strong-read" && score > 0 && s.of("read").answered&list == 0 {
+		if o.Name == "strong-read" && score > 0 && s.of("read").answered&list == 0 {
 			score += 8
 		}
 		if score > most {
-			best, most = o.name, score
+			best, most = o.Name, score
 		}
 	}
 	return best
@@ -187,13 +190,15 @@ func oneIf(b bool) int {
 // RenamesToGuess returns renames with which Guess finds a workload for h, or nil if it finds none.
 // Of several workloads it takes that which needs the fewest.
 func RenamesToGuess(h histories.History) (best Renames) {
-	a, err := adapt(h, workload{})
+	a, err := adapt(h, meaning.Set{})
 	if err != nil || len(a.ops) > renamesMax {
 		return nil
 	}
-	for _, name := range []string{"linearizable/register", "set", "counter", "total-queue", "dirty-reads", "bank", "linearizable/mutex", "list-append"} {
-		j := judgement{w: workloads[name], adapted: a}
-		unknownOps := slices.DeleteFunc(slices.Clone(a.ops), func(c *calls) bool { return j.w.has(c.name) })
+	for _, fit := range []string{"linearizable model=register", "set", "counter", "total-queue", "dirty-reads", "bank", "linearizable model=mutex", "list-append"} {
+		words := strings.Fields(fit)
+		w, _ := workloadOf(all.Choice{Checker: words[0], Options: words[1:]})
+		j := judgement{w: w, adapted: a}
+		unknownOps := slices.DeleteFunc(slices.Clone(a.ops), func(c *calls) bool { return j.w.Has(c.name) })
 		rs := j.likelyRenames(unknownOps)
 		byNameAlone := !slices.ContainsFunc(rs, func(r Rename) bool { return !slices.Contains(meanings(r.Old), r.New) })
 		recognised := byNameAlone || len(unknownOps) == 1 && len(a.ops) > 1 && a.of(unknownOps[0].name).asked == 0
@@ -212,7 +217,7 @@ func RenamesToGuess(h histories.History) (best Renames) {
 // OneSided returns why h shows nothing about any workload, or "": its clients only read, or only
 // add. Administrative operations do not count.
 func OneSided(h histories.History) string {
-	a, err := adapt(h, workload{})
+	a, err := adapt(h, meaning.Set{})
 	only := func(f string) bool {
 		return err == nil && len(a.ops) > 0 && !slices.ContainsFunc(a.ops, func(c *calls) bool { return !slices.Contains(meanings(c.name), f) })
 	}

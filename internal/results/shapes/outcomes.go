@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/meaning"
 )
 
 // doubtOutcomes returns why the verdict may rest on updates of the type ok that had no effect, or "".
@@ -15,13 +16,13 @@ func (j *judgement) doubtOutcomes() string {
 	if !decides(j.result) {
 		return ""
 	}
-	for _, o := range j.w.ops {
+	for _, o := range j.w.Ops {
 		// An add that answers false may have found its element, so it need not contradict a read.
-		conditional := o.role == swaps || j.w.is(locks)
-		if o.observes() || j.result.Verdict == checker.Valid && !conditional {
+		conditional := o.Role == meaning.Swaps || j.w.Is(meaning.Locks)
+		if o.Observes() || j.result.Verdict == checker.Valid && !conditional {
 			continue
 		}
-		for _, call := range j.withAnomalies(j.of(o.name)) {
+		for _, call := range j.withAnomalies(j.of(o.Name)) {
 			if field, denied := j.denial(call); denied {
 				if why := j.tryAsFailed(call, field); why != "" {
 					return why

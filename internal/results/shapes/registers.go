@@ -11,6 +11,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	runs "github.com/torture-harness/torture/internal/workloads/registers"
 )
 
@@ -18,7 +20,7 @@ import (
 // such as init=0. It returns "" if they begin as null, or if h does not show it. A value that
 // clients write is never evident, since its early read may be an anomaly.
 func InitOption(h histories.History) string {
-	a, err := adapt(h, keyValue)
+	a, err := adapt(h, kinds.CheckerNamed("key-value").Operations)
 	if err != nil {
 		return ""
 	}
@@ -150,7 +152,7 @@ func isPlaceholder(value []byte) bool {
 // of a value that nobody wrote has no write, and keeps its verdict.
 func (j *judgement) doubtInit() string {
 	_, given := OptionOf(j.Choice.Options, "init")
-	if given || !j.w.is(joinsKeys) || j.result.Verdict != checker.Invalid || j.of("write").first < 0 {
+	if given || !j.w.Is(meaning.JoinsKeys) || j.result.Verdict != checker.Invalid || j.of("write").first < 0 {
 		return ""
 	}
 	op := initialRead(j.h)
@@ -165,7 +167,7 @@ func (j *judgement) doubtInit() string {
 // assumed, or "". Another field may name them, or the field session may be on some calls only.
 func (j *judgement) doubtSessions() string {
 	reads := j.of("read")
-	if !j.w.is(joinsKeys) || j.ofRun || !decides(j.result) || !reads.succeeded {
+	if !j.w.Is(meaning.JoinsKeys) || j.ofRun || !decides(j.result) || !reads.succeeded {
 		return ""
 	}
 	calls := slices.Concat(j.of("write").sample, reads.sample)

@@ -7,7 +7,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // keepUnexplained reports whether the history has anomalies that no call of the unknown operations
@@ -82,7 +84,7 @@ func (j *judgement) mayExplain(skipped map[string][]histories.Span, a checker.An
 	from, to := j.period(a)
 	for name, calls := range skipped {
 		if j.mayCause(name, a) && slices.ContainsFunc(calls, func(call histories.Span) bool {
-			untimed := call.Begin == call.End && (j.w.is(joinsKeys) || j.w.has("txn")) // the file may list one session after another
+			untimed := call.Begin == call.End && (j.w.Is(meaning.JoinsKeys) || j.w.Has("txn")) // the file may list one session after another
 			inTime := call.Begin <= to && (call.End >= from || call.Outcome != histories.OK)
 			return (untimed || inTime) && j.mayTouch(call, a)
 		}) {
@@ -94,7 +96,7 @@ func (j *judgement) mayExplain(skipped map[string][]histories.Span, a checker.An
 
 // period returns the first and the last op between which an update must take effect to explain an anomaly.
 func (j *judgement) period(a checker.Anomaly) (from, to int) {
-	updated := slices.ContainsFunc(j.w.ops, func(o operation) bool { return !o.observes() && j.of(o.name).first >= 0 })
+	updated := slices.ContainsFunc(j.w.Ops, func(o meaning.Operation) bool { return !o.Observes() && j.of(o.Name).first >= 0 })
 	if !updated || len(a.Ops) == 0 {
 		return 0, histories.Never
 	}
@@ -110,7 +112,7 @@ func (j *judgement) period(a checker.Anomaly) (from, to int) {
 	if precedesOthers && j.h.Type(end(first)) == histories.OK && j.supersedes(j.h.F(first), a) {
 		from = begin(first)
 	}
-	if fact.AtEnd.In(a.Facts) || j.w.has("poll") && j.causeOf(a) == removal {
+	if fact.AtEnd.In(a.Facts) || j.w.Has("poll") && j.causeOf(a) == kinds.Removal {
 		return from, histories.Never
 	}
 	for _, op := range a.Ops {
@@ -125,7 +127,7 @@ func (j *judgement) supersedes(f string, a checker.Anomaly) bool {
 	case "write":
 		return j.Choice.Checker == "linearizable"
 	case "add", "enqueue":
-		return j.causeOf(a) == removal
+		return j.causeOf(a) == kinds.Removal
 	case "acquire":
 		model, _ := OptionOf(j.Choice.Options, "model")
 		return a.Kind == "mutual-exclusion" || model == "mutex"

@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
@@ -78,17 +79,17 @@ func eachPart(value []byte, yield func(part []byte)) {
 // values returns the values that the operations of the workload wrote and read.
 func (j *judgement) values() *values {
 	v := &values{written: map[string]int{}, example: -1, shapes: map[shape]bool{}, layouts: map[string]bool{}, members: map[string]bool{}, parts: map[string]int{}}
-	roles := map[string]role{}
+	roles := map[string]meaning.Role{}
 	var reads []int
-	for _, o := range j.w.ops {
-		roles[o.name] = o.role
-		for _, call := range j.of(o.name).sample {
+	for _, o := range j.w.Ops {
+		roles[o.Name] = o.Role
+		for _, call := range j.of(o.Name).sample {
 			reads = append(reads, call.End)
 		}
 	}
 	for call := range j.h.Spans() {
 		op := call.Begin
-		if j.w.is(lateValues) && call.Outcome == histories.OK && j.h.Value(op) == nil {
+		if j.w.Is(meaning.LateValues) && call.Outcome == histories.OK && j.h.Value(op) == nil {
 			op = call.End
 		}
 		j.eachWritten(roles[j.h.F(op)], op, func(value []byte) { v.write(op, value) })
@@ -141,36 +142,36 @@ func (v *values) isWritten(value []byte) bool {
 }
 
 // eachWritten calls yield with the values that an op writes.
-func (j *judgement) eachWritten(r role, op int, yield func([]byte)) {
+func (j *judgement) eachWritten(r meaning.Role, op int, yield func([]byte)) {
 	switch r {
-	case writes:
+	case meaning.Writes:
 		value := j.h.Value(op)
 		// The models set and log pair a value with its result.
-		if part, n := jsontext.Parts(value); n == 2 && j.Choice.Checker == "linearizable" && j.w.is(collects) && j.w.has("read") &&
+		if part, n := jsontext.Parts(value); n == 2 && j.Choice.Checker == "linearizable" && j.w.Is(meaning.Collects) && j.w.Has("read") &&
 			(j.h.Type(op) == histories.OK || kindOf(part[1])&^boolean == 0) {
 			value = part[0]
 		}
 		yield(value)
-	case swaps:
+	case meaning.Swaps:
 		part, _ := jsontext.Parts(j.h.Value(op))
 		yield(part[1])
-	case transacts:
+	case meaning.Transacts:
 		j.eachMop(op, false, yield)
 	}
 }
 
 // eachRead calls yield with the values that a successful op returns.
-func (j *judgement) eachRead(r role, op int, yield func([]byte)) {
+func (j *judgement) eachRead(r meaning.Role, op int, yield func([]byte)) {
 	switch r {
-	case returnsOne:
+	case meaning.ReturnsOne:
 		yield(j.h.Value(op))
-	case returnsAll, returnsAny:
-		if value := j.h.Value(op); !jsontext.Elements(value, yield) && r == returnsAny {
+	case meaning.ReturnsAll, meaning.ReturnsAny:
+		if value := j.h.Value(op); !jsontext.Elements(value, yield) && r == meaning.ReturnsAny {
 			yield(value)
 		}
-	case transacts:
+	case meaning.Transacts:
 		j.eachMop(op, true, func(value []byte) {
-			if !j.w.is(collects) || !jsontext.Elements(value, yield) {
+			if !j.w.Is(meaning.Collects) || !jsontext.Elements(value, yield) {
 				yield(value)
 			}
 		})
@@ -204,18 +205,18 @@ func messageOf(record []byte) []byte {
 // mayHaveUnwritten reports whether a value that nobody wrote can have decided the verdict. It saves
 // a pass over all transactions or registers, whose checkers name such values.
 func (j *judgement) mayHaveUnwritten() bool {
-	if j.w.ops[0].role == transacts && j.Choice.Checker != "linearizable" || j.w.is(joinsKeys) {
+	if j.w.Ops[0].Role == meaning.Transacts && j.Choice.Checker != "linearizable" || j.w.Is(meaning.JoinsKeys) {
 		return slices.ContainsFunc(j.result.Anomalies, func(a checker.Anomaly) bool {
 			return a.Kind == "garbage-read" || a.Kind == "ThinAirRead" || a.Kind == "illegal-history"
 		})
 	}
-	return j.result.Verdict == checker.Invalid || j.w.is(ignoresUnwritten)
+	return j.result.Verdict == checker.Invalid || j.w.Is(meaning.IgnoresUnwritten)
 }
 
 // suggestInit adds a suggestion to the result if an initial value explains the values that
 // nobody wrote.
 func (j *judgement) suggestInit() {
-	if _, given := OptionOf(j.Choice.Options, "init"); given || j.w.is(suggestsItsInit) || j.result.Verdict == checker.Valid || !j.mayHaveUnwritten() {
+	if _, given := OptionOf(j.Choice.Options, "init"); given || j.w.Is(meaning.SuggestsItsInit) || j.result.Verdict == checker.Valid || !j.mayHaveUnwritten() {
 		return
 	}
 	for _, init := range j.likelyInits() {
@@ -240,7 +241,7 @@ const initMax = 120
 
 // likelyInits returns initial values with which the reads may have no value that nobody wrote.
 func (j *judgement) likelyInits() (inits [][]byte) {
-	if reads := j.of("read"); !j.w.is(matches) && reads.answered == number { // a counter
+	if reads := j.of("read"); !j.w.Is(meaning.Matches) && reads.answered == number { // a counter
 		first := j.h.Value(reads.sample[0].End)
 		n, _ := jsontext.Integer(first)
 		for _, add := range j.of("add").sample {
@@ -261,7 +262,7 @@ func (j *judgement) likelyInits() (inits [][]byte) {
 	}
 	switch {
 	case len(unwritten) == 0:
-	case j.w.is(collects):
+	case j.w.Is(meaning.Collects):
 		inits = append(inits, jsonList(unwritten))
 	default:
 		inits = append(inits, unwritten[0])

@@ -24,7 +24,7 @@ func TestEveryCheckerOfClientsHasAWorkload(t *testing.T) {
 	}
 	for _, c := range choices {
 		if _, ok := workloadOf(c); !ok {
-			t.Errorf("%v has no row in workloads", c)
+			t.Errorf("%v declares no operations in internal/judge/kinds", c)
 		}
 	}
 }
@@ -32,8 +32,8 @@ func TestEveryCheckerOfClientsHasAWorkload(t *testing.T) {
 // Any skipped update would excuse a kind that the table misspells.
 func TestCausesNameKindsOfTheirCheckers(t *testing.T) {
 	reported := map[string][]string{} // by a list of the table, which checkers may share
-	for name, byCause := range causes {
-		for _, list := range byCause {
+	for _, name := range kinds.Checkers() {
+		for _, list := range kinds.CheckerNamed(name).Causes {
 			reported[list] = append(reported[list], kinds.Names(name)...)
 		}
 	}

@@ -34,17 +34,10 @@ func (r Report) title(faults []string) string {
 	return title + " after " + plural.List(nouns, "and")
 }
 
-// symptoms has a noun for the kinds of anomalies whose names say little by themselves.
-var symptoms = map[string]string{
-	"lost": "lost writes", "stale": "stale read", "revived": "a failed write takes effect", "unexpected": "a value that no client wrote",
-	"nonlinearizable": "linearizability violation", "nonsequential": "violation of sequential consistency",
-	"unplanned-crash": "crash", "node-panic": "panic", "log-pattern": "fatal line in a log", "stalled-worker": "stalled worker",
-}
-
 // symptom returns the words for a kind of anomaly of a checker.
 func symptom(checker, kind string) string {
 	if checker == kinds.Judge { // its kinds are the user's own
 		return kind
 	}
-	return cmp.Or(symptoms[kind], kinds.CommonName(checker, kind), strings.ReplaceAll(kind, "-", " "))
+	return cmp.Or(kinds.TraitsOf(kind).Noun, kinds.CommonName(checker, kind), strings.ReplaceAll(kind, "-", " "))
 }

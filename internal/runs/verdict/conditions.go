@@ -14,7 +14,6 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/internal/data/loadend"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/data/variant"
@@ -66,7 +65,7 @@ func (e *evidence) endedFor() string {
 // lacksTime reports whether a says that too little happened under load, so that a longer load might have prevented it.
 func (e *evidence) lacksTime(a anomaly, _ bool) bool {
 	family, _, _ := strings.Cut(a.Kind, ":")
-	return a.Part == "stats" && family != "fault-not-cured" && family != "final-never-ok"
+	return a.Part == "stats" && !kinds.TraitsOf(family).AfterLoad
 }
 
 // overloaded reports whether overload explains a. After an overload, a node gets its time to recover once
@@ -116,7 +115,7 @@ func (e *evidence) obstacles(a anomaly) (kinds []string) {
 // failedHeals returns a clause for each unverified heal that a is about. It has the first failed check of each
 // node, or else the error.
 func (e *evidence) failedHeals(a anomaly) (clauses []string) {
-	if !strings.HasPrefix(a.Kind, "fault-not-cured:") {
+	if family, _, _ := strings.Cut(a.Kind, ":"); kinds.TraitsOf(family).Overload != kinds.AtHeals {
 		return nil
 	}
 	for _, heal := range overload.Attempts(e.h, e.timeline(), a.Kind) {
@@ -169,7 +168,7 @@ func (e *evidence) muteService(a anomaly) string {
 // missedByOverdueRead reports whether a calls data lost because it had not arrived when torture stopped waiting.
 // No wait proves that it never arrives.
 func (e *evidence) missedByOverdueRead(a anomaly, _ bool) bool {
-	if a.Kind != "lost" && a.Kind != "lost-write" && a.Kind != jobs.Stalled || len(a.Ops) == 0 {
+	if !kinds.TraitsOf(a.Kind).Awaited || len(a.Ops) == 0 {
 		return false
 	}
 	read := e.h.Pair(slices.Max(a.Ops))

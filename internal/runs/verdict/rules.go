@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // RateLimit is the code of the reason for a system that may limit the rate of its requests.
@@ -25,10 +25,8 @@ var rules = []rule{
 		covers: (*evidence).permitted},
 
 	{code: "short-timeout", effect: vacuous, onward: true,
-		when: func(e *evidence) bool { return min(e.Manifest.Timeout, e.NodeTimeout) < e.RoundTrips },
-		covers: func(e *evidence, a anomaly, _ bool) bool {
-			return ofKinds("no-recovery", "lost-object", "unavailable")(e, a, false)
-		},
+		when:   func(e *evidence) bool { return min(e.Manifest.Timeout, e.NodeTimeout) < e.RoundTrips },
+		covers: func(e *evidence, a anomaly, _ bool) bool { return e.traitsOf(a, false).Unserved },
 		says: func(e *evidence, _ anomaly) string {
 			if wait := e.Manifest.Timeout; wait < e.RoundTrips {
 				return fmt.Sprintf("clients wait for %v, which is less than two round trips between nodes (%v): raise --timeout", wait, e.RoundTrips)
@@ -37,26 +35,26 @@ var rules = []rule{
 		}},
 	{code: "early-end", effect: unknown, onward: true,
 		when:   func(e *evidence) bool { return e.incomplete() && e.waited() < e.FinalTimeout },
-		covers: ofKinds("no-recovery", "lost-object"),
+		covers: func(e *evidence, a anomaly, timely bool) bool { return e.traitsOf(a, timely).AfterFinalWait },
 		says: func(e *evidence, a anomaly) string {
 			return fmt.Sprintf("%s; the run ended after %v of the %v that nodes may take", a.Why, e.waited().Round(time.Second/10), e.FinalTimeout)
 		}},
 	{code: RateLimit, effect: unknown,
 		when: func(e *evidence) bool { return e.External },
 		covers: func(e *evidence, a anomaly, timely bool) bool {
-			return ofKinds("no-recovery")(e, a, timely) && fact.PartlyServed.In(a.Facts)
+			return e.traitsOf(a, timely).NeverResumes && fact.PartlyServed.In(a.Facts)
 		},
 		says: func(e *evidence, a anomaly) string {
 			return fmt.Sprintf("%s; torture cannot see the cause. If the system limits its rate, lower --rate (currently %g/s)", a.Why, e.Manifest.Rate)
 		}},
 	{code: "external", effect: unknown, onward: true,
 		when:   func(e *evidence) bool { return e.External },
-		covers: ofKinds("no-recovery", jobs.Stalled),
+		covers: func(e *evidence, a anomaly, timely bool) bool { return e.traitsOf(a, timely).NeverResumes },
 		says:   func(_ *evidence, a anomaly) string { return a.Why + "; torture cannot see the cause" }},
 	{code: "ongoing", effect: unknown, onward: true,
 		when: func(e *evidence) bool { return e.Ongoing },
 		covers: func(e *evidence, a anomaly, timely bool) bool {
-			return timely || e.Manifest.System && a.Part == "idempotency"
+			return timely || e.Manifest.System && kinds.CheckerNamed(a.Part).NeedsEnd
 		},
 		says: fixed("the run goes on")},
 	{code: "load-ended", effect: vacuous,
@@ -171,10 +169,11 @@ func fixed(sentence string) func(*evidence, anomaly) string {
 	return func(*evidence, anomaly) string { return sentence }
 }
 
-// ofKinds selects the anomalies of these kinds, unless the checker of the workload reports them for
-// something else than slow nodes. A user's checker may give its anomalies any name.
-func ofKinds(kinds ...string) func(*evidence, anomaly, bool) bool {
-	return func(e *evidence, a anomaly, timely bool) bool {
-		return slices.Contains(kinds, a.Kind) && (timely || !e.ofWorkload(a))
+// traitsOf returns the traits of a's kind. It returns none if the checker of the workload reports a for
+// something else than slow nodes, since a user's checker may give its anomalies any name.
+func (e *evidence) traitsOf(a anomaly, timely bool) kinds.Traits {
+	if !timely && e.ofWorkload(a) {
+		return kinds.Traits{}
 	}
+	return kinds.TraitsOf(a.Kind)
 }
