@@ -100,7 +100,7 @@ func TestOneAnswerOfEachWorkload(t *testing.T) {
 	}
 	for _, w := range targets.OfSystem(system.System{}).Workloads {
 		if !covered[w.Name] {
-			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Checker to internal/workloads/workload/traits.go", w.Name)
+			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Files to internal/workloads/workload/traits_table.go", w.Name)
 		}
 	}
 }

@@ -73,8 +73,8 @@ size of the response to an HTTP probe | {docker/internal/probe/probe.go answerMa
 timers that fire at one node in one second | {sim/budget.go timersMax} | The node counts as livelocked.
 events that wait for a busy node in the simulator | {sim/service.go inboxMax} | Further events are lost or fail.
 total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
-time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {run/catchup.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {run/catchup.go jobsPatience} times as long.
-the same in the workload 'jobs' | twice '--recovery' plus {run/catchup.go jobsTimeouts} times '--timeout' | The verdict is UNKNOWN.
+time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {internal/workloads/workload/waits.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {internal/workloads/workload/waits.go redeliveryFactor} times as long.
+the same in the workload 'jobs' | twice '--recovery' plus {internal/workloads/workload/waits.go backlogTimeouts} times '--timeout' | The verdict is UNKNOWN.
 size of a node's log, and of the log of its clients | {internal/worlds/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
 length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
 size of a node's data that is saved with the run | {docker/internal/cluster/native_disk.go diskMax bytes} | The rest of the data is not saved.

@@ -5,39 +5,29 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/jobs"
-	"github.com/torture-harness/torture/targets"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 )
 
-// jobsPatience multiplies the time limit of the rereads of eventual-set, whose elements may be background jobs. A
-// broker may hold those of a killed worker for minutes: Celery on Redis looks for them every 100 s.
-const jobsPatience = 3
+// traits returns the traits of the run's workload. A user's workload has none if they are only for the built-in one.
+func (tr *Trial) traits() workload.Traits {
+	return workload.Of("", tr.Workload.Name).For(tr.Workload.Builtin())
+}
 
-// jobsTimeouts is the part of the wait for jobs that does not depend on the recovery time, as a multiple of the timeout. With the
-// defaults, the wait equals that of eventual-set. A short timeout of redelivery hardly shortens it, since a broker may check it rarely.
-const jobsTimeouts = 65
-
-// drainRecoveries is the least time limit of a queue's drain, as a multiple of the recovery time. Each failed dequeue may
-// hide an element for one recovery time, and the drain calls a missing element lost near its limit.
-const drainRecoveries = 5
-
-// awaitsJobs reports whether the run has the workload jobs. Its rereads take the place of the pause for recovery,
-// so that they see when the backlog has drained.
+// awaitsJobs reports whether the workload's CatchUp takes the place of the pause for recovery.
 func (tr *Trial) awaitsJobs() bool {
-	return tr.System != nil && tr.Workload.Builtin() && tr.Workload.Name == jobs.Name && tr.Workload.CatchUp != nil
+	return tr.System != nil && tr.Workload.CatchUp != nil && tr.traits().WatchesRecovery
 }
 
 // catchUpLimit returns the time for which the workload's CatchUp may wait for data.
 func (tr *Trial) catchUpLimit() time.Duration {
-	switch {
-	case tr.Workload.Name == targets.EventualSet && tr.Manifest.DefaultRecovery:
-		return jobsPatience * tr.extendedPatience()
-	case tr.Workload.Builtin() && tr.Workload.Name == "queue":
-		return max(tr.extendedPatience(), drainRecoveries*tr.Manifest.Recovery)
-	case tr.awaitsJobs():
-		return 2*tr.Manifest.Recovery + jobsTimeouts*tr.Manifest.Timeout
+	m, limit := tr.Manifest, tr.traits().CatchUpLimit
+	if limit == nil {
+		return tr.extendedPatience()
 	}
-	return tr.extendedPatience()
+	return limit(workload.Waits{
+		Usual: tr.extendedPatience(), Recovery: m.Recovery, Timeout: m.Timeout,
+		DefaultRecovery: m.DefaultRecovery, Builtin: tr.Workload.Builtin(), WatchesRecovery: tr.awaitsJobs(),
+	})
 }
 
 // catchUp returns the operations of the workload's CatchUp, or nil if it has none.

@@ -49,9 +49,9 @@ func rolesBehind(t targets.Target, given store.Manifest) (roles []string) {
 }
 
 // BreaksConnections reports whether a hunt of t draws faults of connections unasked. It does for an
-// application, and for the workloads idempotency and jobs. given has the services and the workloads of the hunt.
+// application, and for the workloads that test applications. given has the services and the workloads of the hunt.
 func BreaksConnections(t targets.Target, given store.Manifest) bool {
-	return rolesBehind(t, given) != nil || hasWorkload(given, idempotency) || hasJobs(t, given)
+	return rolesBehind(t, given) != nil || hasWorkload(t, given, testsApplication)
 }
 
 // isPlainApplication reports whether t has services behind its entry, and none that may be a cluster.
@@ -63,7 +63,7 @@ func isPlainApplication(t targets.Target, given store.Manifest) bool {
 // candidateLeads returns the leads that suit the system, in the order of their first seeds. A cluster that
 // merely relies on another service keeps its own leads first. A plain application has no use for the leads
 // about leaders and laggards.
-// With the workloads idempotency and jobs, the leads for applications always come first.
+// With a workload that tests applications, the leads for applications always come first.
 func (p *Plan) candidateLeads() []lead {
 	if !BreaksConnections(p.target, p.given) {
 		return allLeads
@@ -75,24 +75,30 @@ func (p *Plan) candidateLeads() []lead {
 		if l.behind {
 			own[i].aim = strings.Join(behind, ",")
 		}
-		if !hasWorkload(p.given, idempotency) {
+		if !hasWorkload(p.target, p.given, func(w workload.Traits) bool { return w.Shows(l.defect) }) {
 			own[i].defect = ""
 		}
 	}
-	own = append(p.jobLeads(), own...)
+	own = append(p.workerLeads(), own...)
 	switch {
 	case p.application:
 		needsReplicas := func(l lead) bool { return l.nodes >= replicated || l.aim == atLeader }
 		return append(own, slices.DeleteFunc(general, needsReplicas)...)
-	case hasWorkload(p.given, idempotency), hasJobs(p.target, p.given):
+	case hasWorkload(p.target, p.given, testsApplication):
 		return append(own, general...)
 	}
 	return slices.Concat(general, own)
 }
 
-func hasWorkload(m store.Manifest, name string) bool {
-	return slices.Contains(strings.Split(strings.ReplaceAll(m.Workload, " ", ""), ","), name)
+// hasWorkload reports whether a hunt of t has a workload whose traits fit. given has the workloads of the hunt.
+func hasWorkload(t targets.Target, given store.Manifest, fits func(workload.Traits) bool) bool {
+	return slices.ContainsFunc(strings.Split(strings.ReplaceAll(given.Workload, " ", ""), ","), func(name string) bool {
+		builtin := slices.ContainsFunc(t.Workloads, func(w targets.Workload) bool { return w.Name == name && w.Builtin() })
+		return fits(workload.Of("", name).For(builtin))
+	})
 }
+
+func testsApplication(w workload.Traits) bool { return w.Application }
 
 // outageInterval makes faults last up to 8 s, which outlasts the timeouts and the retries of most services.
 const outageInterval = 2 * time.Second

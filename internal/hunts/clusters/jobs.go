@@ -4,23 +4,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
 
-// hasJobs reports whether a hunt of t has the built-in workload jobs. given has the workloads of the hunt.
-func hasJobs(t targets.Target, given store.Manifest) bool {
-	return hasWorkload(given, jobs.Name) && slices.ContainsFunc(t.Workloads, func(w targets.Workload) bool { return w.Name == jobs.Name && w.Builtin() })
-}
-
-// jobLeads returns the leads of the workload jobs, or nil if the hunt lacks that workload or a service behind the entry.
+// workerLeads returns the leads of a workload with workers, or nil if the hunt lacks such a workload or a service behind the entry.
 // A worker is a service without a port. If there is none, any service may run the jobs. Any other service behind the
 // entry may be the broker.
-func (p *Plan) jobLeads() []lead {
+func (p *Plan) workerLeads() []lead {
 	behind := rolesBehind(p.target, p.given)
-	if behind == nil || !hasJobs(p.target, p.given) {
+	if behind == nil || !hasWorkload(p.target, p.given, func(w workload.Traits) bool { return w.Workers }) {
 		return nil
 	}
 	var all, workers []string

@@ -80,9 +80,6 @@ func (p *Plan) weightedWorkloads() (names []string) {
 	return names
 }
 
-// freshKeys are the transactional workloads that replace their keys during a run, so that their clients accept any key.
-var freshKeys = []string{"append", "list-append", "rw-register"}
-
 // withRequests returns m with variants and keys that suit the lead l, as far as they are open. m must have its workload.
 // Transactions sometimes get 50 keys. A lead with a laggard gets few reads, so that it misses many writes.
 func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manifest {
@@ -94,7 +91,7 @@ func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manife
 	if m.Variants == nil && len(offered) > 0 {
 		m.Variants, m.VariantsDrawn = drawVariants(r, offered, l), true
 	}
-	if m.Keys == "" && slices.Contains(freshKeys, m.Workload) && r.IntN(4) == 0 {
+	if m.Keys == "" && workload.Of("", m.Workload).FreshKeys && r.IntN(4) == 0 {
 		m.Keys = "uniform:50"
 	}
 	if p.given.ReadShare != nil || m.Model != "" || !workload.Of("", m.Workload).Registers {

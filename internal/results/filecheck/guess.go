@@ -140,8 +140,8 @@ func (judge *Judge) choose(h histories.History, options []string) (all.Workload,
 	if len(w.Fits) == 0 {
 		return w, fmt.Errorf("this program has no checker for %s", w.Name)
 	}
-	if w.Fits[0].Checker == "jobs" && slices.Contains(jobModels, model) {
-		w.Fits, options = []all.Choice{jobsChoice(model)}, withoutModel(options)
+	if c, ok := modelChoice(w.Fits[0].Checker, model); ok {
+		w.Fits, options = []all.Choice{c}, withoutModel(options)
 	} else if slices.Contains(queueModels, model) {
 		if !slices.ContainsFunc(w.Fits, func(c all.Choice) bool { return c.Checker == "total-queue" }) {
 			return w, mismatch{model, "queues", w}

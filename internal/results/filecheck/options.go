@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/targets"
 )
@@ -52,7 +53,7 @@ func (judge *Judge) AddShortOptions(f *Options, short map[string]string) error {
 	switch {
 	case !given || f.Classify || judge.hides(f.Checker):
 		return nil
-	case f.Checker == "" && (model == linearizable || slices.Contains(queueModels, model)):
+	case f.Checker == "" && (model == linearizable || slices.Contains(guessedModels(), model)):
 		return nil // the guess finds the checker
 	case model == linearizable && f.Checker == linearizable:
 		f.Options = withoutModel(f.Options)
@@ -170,11 +171,16 @@ func (judge *Judge) knownModel(name, model string) error {
 	return nil
 }
 
+// guessedModels returns the models that stand for options of a checker, which the guess of a file selects.
+func guessedModels() []string {
+	return slices.Concat(queueModels, slices.DeleteFunc(kinds.Models(), func(model string) bool { return slices.Contains(queueModels, model) }))
+}
+
 // ModelsOf returns the models of the named checker, or all models if the name is empty.
 func ModelsOf(name string) []string {
 	switch name {
 	case "":
-		return slices.Concat(txn.Models(), []string{linearizable}, object.KeyValueModels(), objectModels(), queueModels)
+		return slices.Concat(txn.Models(), []string{linearizable}, object.KeyValueModels(), objectModels(), guessedModels())
 	case keyValue:
 		return object.KeyValueModels()
 	case linearizable:

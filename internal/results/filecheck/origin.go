@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/targetkind"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/results/classify"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/internal/workloads/registers"
@@ -39,7 +40,7 @@ func originOf(h histories.History, dir string) *origin {
 	if err == nil {
 		possible = possibleWorkloads(h, w.Fits[0])
 	} else if onlyAdds(h) { // a prefix without a read; the checker of counters also accepts distinct numbers
-		possible = []string{"counter", "set", "eventual-set"}
+		possible = slices.Concat(workload.Guessed("counter"), workload.Guessed("set"))
 	}
 	var m store.Manifest
 	if dir == "" || store.Dir(dir).Load(store.ManifestName, &m) != nil {
@@ -60,22 +61,15 @@ func originOf(h histories.History, dir string) *origin {
 func possibleWorkloads(h histories.History, c all.Choice) []string {
 	model, _ := shapes.OptionOf(c.Options, "model")
 	_, leased := shapes.OptionOf(c.Options, "lease-time")
-	switch name := cmp.Or(model, c.Checker); {
-	case name == "register":
-		return []string{"register", "cas"}
-	case name == "cas-register":
-		return []string{"cas"}
-	case name == "set", name == "set-full":
-		return []string{"eventual-set", "set"}
-	case name == "list-append":
-		return []string{"list-append", "append"}
-	case name == "long-fork", name == "rw-register" && writesEachKeyOnce(h):
-		return []string{"long-fork", "rw-register"}
-	case name == "kafka":
-		return []string{"kafka", "kafka-txn"}
-	case leased, name == "bank" && accountsOf(h) != nil,
-		slices.Contains([]string{"rw-register", "queue", "counter", "unique-ids", "watch", "idempotency", "jobs"}, name):
-		return []string{name}
+	guess := cmp.Or(model, c.Checker)
+	switch {
+	case guess == "rw-register" && writesEachKeyOnce(h):
+		guess = "long-fork"
+	case guess == "lock" && !leased, guess == "bank" && accountsOf(h) == nil: // no run records such a history
+		return []string{""}
+	}
+	if possible := workload.Guessed(guess); possible != nil {
+		return possible
 	}
 	return []string{""}
 }
@@ -90,10 +84,6 @@ func (o origin) choice(h histories.History) all.Choice {
 			return with(keyValue, "model="+o.model)
 		}
 		return with(linearizable, "model=register")
-	case "list-append", "rw-register":
-		return with(o.workload, "model="+cmp.Or(o.model, "strict-serializable"))
-	case "long-fork":
-		return with("rw-register", "model="+cmp.Or(o.model, "prefix"))
 	case "bank":
 		c := with("bank", "negative-balances=true", "total=0")
 		if accounts := accountsOf(h); accounts != nil {
@@ -102,17 +92,27 @@ func (o origin) choice(h histories.History) all.Choice {
 		return c
 	case "queue":
 		return queueChoice(cmp.Or(o.model, queueModels[0]))
-	case "jobs":
-		return jobsChoice(o.model)
 	case "lock": // the guess reads the lease from the acquires
 		if w, err := shapes.Guess(h); err == nil && w.Fits[0].Checker == "lock" {
 			return w.Fits[0]
 		}
 	}
-	if words := strings.Fields(workload.Of("", o.workload).Checker); len(words) > 0 {
-		return with(words[0], words[1:]...)
+	files := workload.Of("", o.workload).Files
+	words := strings.Fields(files.Checker)
+	if len(words) == 0 {
+		return all.Choice{}
 	}
-	return all.Choice{}
+	if files.Model != "" {
+		words = append(words, "model="+cmp.Or(o.model, files.Model))
+	}
+	ofModel, _ := modelChoice(words[0], o.model)
+	return with(words[0], append(words[1:], ofModel.Options...)...)
+}
+
+// modelChoice returns the named checker with the options that it declares for a value of --model. ok is false if it declares none.
+func modelChoice(checker, model string) (c all.Choice, ok bool) {
+	options, ok := kinds.CheckerNamed(checker).Models[model]
+	return all.Choice{Checker: checker, Options: strings.Fields(options)}, ok
 }
 
 // settles is the option of set-full that allows stale reads until the final phase.
@@ -124,20 +124,10 @@ func (o *origin) caveat(v checker.Verdict) []string {
 	if o == nil || o.certain {
 		return nil
 	}
-	weaker, stricter := "", ""
-	switch o.workload {
-	case "":
+	files := workload.Of("", o.workload).Files
+	weaker, stricter := files.Weaker, files.Stricter
+	if o.workload == "" {
 		weaker = "its directory"
-	case "register", "rw-register":
-		weaker = "its --model"
-	case "list-append":
-		weaker = "its --model, or --option each-list=true for the workload append"
-	case "long-fork":
-		weaker, stricter = "its --model", "its --model"
-	case "queue", "jobs":
-		stricter = "its --model"
-	case "eventual-set":
-		stricter = "--option linearizable=true for the workload set"
 	}
 	switch {
 	case v == checker.Invalid && weaker != "":
@@ -171,7 +161,8 @@ func (judge *Judge) chooseAsRun(h histories.History, o *origin, options []string
 
 // namesGuarantee reports whether the user's options state a guarantee, which replaces that of a run.
 func namesGuarantee(options []string) bool {
-	return slices.ContainsFunc([]string{"model", "models", linearizable, "settles", "exactly-once"}, func(name string) bool {
+	names := []string{"model", "models", linearizable, "settles", "exactly-once"}
+	return slices.ContainsFunc(append(names, kinds.ModelOptions()...), func(name string) bool {
 		_, given := shapes.OptionOf(options, name)
 		return given
 	})
@@ -190,17 +181,6 @@ func queueChoice(model string) all.Choice {
 		}
 	}
 	return all.Choice{}
-}
-
-// jobModels are the values of --model for the workload jobs.
-var jobModels = queueModels[:2]
-
-// jobsChoice returns the checker for one of jobModels, or for the default "".
-func jobsChoice(model string) all.Choice {
-	if model == "exactly-once" {
-		return all.Choice{Checker: "jobs", Options: []string{"exactly-once=true"}}
-	}
-	return all.Choice{Checker: "jobs"}
 }
 
 // onlyAdds reports whether h has calls, and each of them is an add.

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 )
 
 // RateLimit is the code of the reason for a system that may limit the rate of its requests.
@@ -91,7 +92,7 @@ var rules = []rule{
 			return fmt.Sprintf("%s answered nothing in the whole run: if it is no part of the cluster, pass --treat %[1]s=bystander", e.muteService(a))
 		}},
 	{code: "stuck-element", effect: note,
-		when:   func(e *evidence) bool { return e.Manifest.System && e.Manifest.Workload == "queue" },
+		when:   func(e *evidence) bool { return e.Manifest.System && workload.Of("", e.Manifest.Workload).Consumes },
 		covers: func(e *evidence, a anomaly, _ bool) bool { return e.dequeuedByCanary(a) != "" },
 		says: func(e *evidence, a anomaly) string {
 			return fmt.Sprintf("at least the element %s was only stuck or late: the queue delivered it when the load resumed after the final reads", e.dequeuedByCanary(a))

@@ -39,7 +39,7 @@ type Claims struct {
 func (r Run) Claims() (c Claims) {
 	e := newEvidence(r)
 	for _, d := range particular {
-		if slices.Contains(e.traits.defects, d.id) {
+		if e.traits.Shows(d.id) {
 			c.add(e, d)
 		}
 	}

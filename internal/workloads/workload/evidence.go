@@ -30,8 +30,9 @@ type evidence struct {
 	reigns timeline.Reigns
 	// refuted means that an anomaly involves a successful operation. Without one, the checker has
 	// accepted every result.
-	refuted  bool
-	violated map[guarantee]bool // the results of violates so far
+	refuted   bool
+	violated  map[guarantee]bool                 // the results of violates so far
+	checkerOf func(model string) checker.Checker // that of the workload, even if the run has lost its other traits
 
 	// These are computed at their first use.
 	cuts     func() []cut
@@ -51,6 +52,7 @@ type fault struct {
 func newEvidence(r Run) *evidence {
 	h := r.History
 	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: timeline.ReignsIn(h, r.Leader), violated: map[guarantee]bool{}}
+	e.checkerOf = e.traits.checkerOf
 	succeeded := func(i int) bool {
 		return i >= 0 && i < h.Len() && h.Process(i).Client() && h.Type(max(i, h.Pair(i))) == histories.OK
 	}

@@ -33,31 +33,41 @@ func (e *evidence) advise(other string, g guarantee) string {
 // history of a target is not checked again.
 func (e *evidence) violates(g guarantee) bool {
 	violated, known := e.violated[g]
-	if c := g.checkerFor(e.Workload); !known && c != nil && e.Target == "" {
+	if known || e.checkerOf == nil || e.Target != "" {
+		return violated
+	}
+	if c := e.checkerOf(g.model); c != nil {
 		violated = checker.Safe("", c).Check(context.Background(), e.h).Verdict == checker.Invalid
 		e.violated[g] = violated
 	}
 	return violated
 }
 
-// checkerFor returns the checker of g for a history of a workload, or nil if g is about other operations.
-func (g guarantee) checkerFor(workload string) checker.Checker {
-	once := true
-	exactlyOnce := classic.TotalQueue(classic.TotalQueueOptions{ExactlyOnce: &once, Destructive: true})
-	switch {
-	case workload == "eventual-set":
-		return object.SetFull(object.SetFullOptions{Linearizable: true})
-	case workload == "append", workload == "list-append":
-		return txn.ListAppend(txn.Options{Model: g.model})
-	case workload == "rw-register", workload == "long-fork":
-		return txn.RWRegister(txn.Options{Model: g.model})
-	case workload == "register" && g.model == registers.Linearizable:
+// The following functions are the values of Traits.checkerOf.
+
+func linearizableSet(string) checker.Checker {
+	return object.SetFull(object.SetFullOptions{Linearizable: true})
+}
+
+func listChecker(model string) checker.Checker { return txn.ListAppend(txn.Options{Model: model}) }
+
+func rwRegisterChecker(model string) checker.Checker {
+	return txn.RWRegister(txn.Options{Model: model})
+}
+
+func registerChecker(model string) checker.Checker {
+	if model == registers.Linearizable {
 		return linear.Linearizable(linear.Register(linear.RegisterOptions{}), linear.Options{})
-	case workload == "register":
-		return registers.Checker(g.model)
-	case g.model == "exactly-once":
+	}
+	return registers.Checker(model)
+}
+
+func queueChecker(model string) checker.Checker {
+	exactlyOnce := classic.TotalQueue(classic.TotalQueueOptions{ExactlyOnce: new(true), Destructive: true})
+	switch model {
+	case "exactly-once":
 		return exactlyOnce
-	case g.model == "fifo":
+	case "fifo":
 		return checker.All("queue", exactlyOnce, linear.Linearizable(linear.Queue(), linear.Options{}))
 	}
 	return nil

@@ -2,7 +2,9 @@ package workload
 
 import (
 	"slices"
+	"time"
 
+	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 )
@@ -17,17 +19,39 @@ type Traits struct {
 	// Registers means that its operations read and write registers, in any proportion. None of its
 	// models needs the replicas to converge.
 	Registers bool
-	// Checker is the checker that judges a history file of the workload, followed by its options, between spaces.
-	// It is empty if the choice depends on the model or the history; package filecheck then makes it.
-	Checker string
+	// FreshKeys means that it replaces its keys during a run, so that its clients accept any key.
+	FreshKeys bool
+	// ManyClients means that the work of its default checker grows slowly with the number of clients.
+	ManyClients bool
+	// Consumes means that reading takes the elements away, so a late one can come out when the load resumes.
+	Consumes bool
 	// BuiltinOnly means that a user's workload of the same name lacks these traits. Each new row needs it, since
 	// a user may already have that name.
 	BuiltinOnly bool
+
+	// Cost is that of one operation. The zero Cost stands for operations with one small value.
+	Cost Cost
+	// CatchUpLimit returns the time for which its final operations may wait for data. nil stands for Waits.Usual.
+	CatchUpLimit func(Waits) time.Duration
+	// WatchesRecovery means that its CatchUp takes the place of the pause for recovery, and so sees when a backlog has drained.
+	WatchesRecovery bool
+	// Files says how a history file of the workload is checked.
+	Files Files
+
+	// Application means that it tests a service that is built on stores. Hunts then break connections unasked, and try the
+	// leads for applications first.
+	Application bool
+	// Workers means that processes in the background take its work from a broker. Hunts begin with faults at those.
+	Workers bool
 
 	shows    symptoms   // those that its operations can reveal
 	access   accessFunc // needed if shows is not 0
 	allows   symptoms   // those of shows that its checker lets pass
 	stricter guarantee  // one that forbids these
+
+	// checkerOf returns the checker of a guarantee that its results advise, given that guarantee's model.
+	// It may be nil or return nil, and the advice is then given unchecked.
+	checkerOf func(model string) checker.Checker
 
 	converges bool // final reads must be up to date, although it allows stale reads
 	oneKey    bool // it tests one shard of a sharded system
@@ -40,75 +64,23 @@ type Traits struct {
 	adapt func(*evidence)
 }
 
-var isolationDefects = []Defect{dirtyReads, lostUpdates, readSkew, writeSkew, longForks}
+// A Cost has the bytes that one operation needs: the memory of its check and report, and its lines in the history.
+//
+// The memory of register and list-append is the peak that BenchmarkLongRun measures. That of the others is 0.6 times
+// the peak of torture check DIR on 60,000 operations, since a long run collects its garbage sooner. The history has no
+// padding, so large values cost nothing.
+type Cost struct{ Memory, Disk int64 }
 
-const (
-	anyLoss        = "lost writes and stale reads"
-	consumerGroups = "defects of consumer groups (no workload commits offsets)"
-)
-
-// workloads has the traits of each workload, by its name. If a target gives a name a meaning of its
-// own, the key is TARGET/WORKLOAD.
-var workloads = map[string]Traits{
-	"register": {Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess, adapt: adaptToSessions},
-	"cas":      {Checker: "linearizable model=cas-register", Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess},
-	"set":      {Checker: "set-full linearizable=true", Immediate: true, shows: allSymptoms, access: objectAccess, oneKey: true},
-	"eventual-set": {Checker: "set-full settles=true", shows: allSymptoms, access: objectAccess, oneKey: true,
-		allows: staleReads | loneWrites, stricter: guarantee{workload: "set"}, converges: true},
-	"append": {Checker: "list-append each-list=true", Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToEachList},
-
-	// Transactions over several keys.
-	"list-append": {Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToLists,
-		defects: isolationDefects, footprint: txnFootprint},
-	"rw-register": {Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
-		defects: isolationDefects, footprint: registerFootprint},
-	"long-fork": {Immediate: true, Stale: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
-		defects: []Defect{longForks}, footprint: txnFootprint},
-	"bank": {Immediate: true, Stale: true, beyond: anyLoss + " (they keep the total: --workload set)",
-		defects: []Defect{lostUpdates, readSkew}, footprint: bankFootprint},
-
-	// Messages. They show no stale reads: a poll or a dequeue may always come up empty.
-	"queue": {shows: loneWrites | lostWrites, access: queueAccess, adapt: adaptToMissingElements, oneKey: true,
-		defects: []Defect{lostElements, redelivery, overtaking}},
-	"kafka": {Checker: "kafka", shows: loneWrites | lostWrites, access: logAccess, beyond: consumerGroups,
-		defects: []Defect{skippedMessages}},
-	"kafka-txn": {Checker: "kafka", shows: loneWrites | lostWrites, access: logAccess, beyond: consumerGroups,
-		defects: []Defect{abortedPolls, partialCommits, skippedMessages}},
-
-	// Coordination.
-	"lock": {Immediate: true, shows: loneWrites | lostWrites, access: numberingAccess("acquire"),
-		defects: []Defect{doubleGrants, foreignReleases}},
-	"counter": {Checker: "counter strict=true", shows: allSymptoms, access: objectAccess, adapt: discountBlurredReads},
-	"unique-ids": {Checker: "unique-ids", Immediate: true, shows: loneWrites | lostWrites, access: numberingAccess("generate"), oneKey: true,
-		adapt: adaptToRandomIDs},
-	"watch": {Checker: "watch", shows: loneWrites | lostWrites, access: numberingAccess("write"),
-		defects: []Defect{lossyResumption, earlyProgress}},
-
-	// Applications. Their reads may lag until the end.
-	"idempotency": {Checker: "idempotency", shows: loneWrites | lostWrites, access: accountAccess,
-		defects: []Defect{IgnoredKeys, RacingKeys, LocalKeys, VolatileKeys, KeyApart, DualWrite, BlindRedelivery},
-		beyond:  "idempotency keys that expire too soon, stay locked forever, or are reused for another request (no workload tests these)"},
-	"jobs": {BuiltinOnly: true, shows: loneWrites | lostWrites, access: objectAccess, oneKey: true},
-
-	// A generator program.
-	"own": {beyond: anyLoss + " (only the judge knows whether it would see them)"},
-
-	// Shipped systems.
-	"etcd/compact": {shows: allSymptoms, access: objectAccess},
-	"etcd/lock":    {},
-
-	// Targets whose guarantees are not about reads and writes of keys.
-	"broadcast": {}, "calls": {}, "once": {}, "scan": {}, "service": {}, "transfers": {}, "updates": {},
-}
-
-// Of returns the traits of a workload. target is empty for a user's system. A workload of another
-// module has the zero Traits, unless it has the name of a known one.
-func Of(target, name string) Traits {
-	if t, ok := workloads[target+"/"+name]; ok {
-		return t
+// For returns t, or no traits if t is BuiltinOnly and the workload of its name is not the built-in one.
+func (t Traits) For(builtin bool) Traits {
+	if t.BuiltinOnly && !builtin {
+		return Traits{}
 	}
-	return workloads[name]
+	return t
 }
+
+// Shows reports whether d is among the defects that are particular to the workload.
+func (t Traits) Shows(d Defect) bool { return slices.Contains(t.defects, d) }
 
 // symptoms is a set of the ways in which defects show in the results of operations.
 type symptoms int
