@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // Reads runs the operations of g, but with a given share of reads from 0 to 1. It
@@ -80,5 +81,5 @@ func ReadOnly(op Op) bool {
 		return !bytes.Contains(op.Value, []byte(`["append"`)) && !bytes.Contains(op.Value, []byte(`["w"`)) &&
 			!bytes.Contains(op.Value, []byte(`["send"`))
 	}
-	return false
+	return kinds.Reads(op.F)
 }

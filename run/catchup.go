@@ -13,8 +13,8 @@ func (tr *Trial) traits() workload.Traits {
 	return workload.Of("", tr.Workload.Name).For(tr.Workload.Builtin())
 }
 
-// awaitsJobs reports whether the workload's CatchUp takes the place of the pause for recovery.
-func (tr *Trial) awaitsJobs() bool {
+// watchesRecovery reports whether the workload's CatchUp takes the place of the pause for recovery.
+func (tr *Trial) watchesRecovery() bool {
 	return tr.System != nil && tr.Workload.CatchUp != nil && tr.traits().WatchesRecovery
 }
 
@@ -26,7 +26,7 @@ func (tr *Trial) catchUpLimit() time.Duration {
 	}
 	return limit(workload.Waits{
 		Usual: tr.extendedPatience(), Recovery: m.Recovery, Timeout: m.Timeout,
-		DefaultRecovery: m.DefaultRecovery, Builtin: tr.Workload.Builtin(), WatchesRecovery: tr.awaitsJobs(),
+		DefaultRecovery: m.DefaultRecovery, Builtin: tr.Workload.Builtin(), WatchesRecovery: tr.watchesRecovery(),
 	})
 }
 

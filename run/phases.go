@@ -67,7 +67,7 @@ func (tr *Trial) finalPhases(canaries *canary.Phase, load *loadSwitch) []gen.Gen
 	if final == nil {
 		return nil
 	}
-	if reads := tr.recoveryReads(); reads != nil || tr.awaitsJobs() {
+	if reads := tr.recoveryReads(); reads != nil || tr.watchesRecovery() {
 		return []gen.Generator{&earlyRecovery{system: realSystem{tr}, canaries: canaries, load: load, reads: reads, final: final}}
 	}
 	final = tr.subject().final(tr.provisional(final))

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/corruption"
 	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/targets"
@@ -56,7 +57,12 @@ func (tr *Trial) finalReads() (reads []targets.FinalOp) {
 func (tr *Trial) ownWorkload() bool { return realsystem.GeneratorOf(tr.System) != nil }
 
 // keysRead returns the keys that op reads, as JSON. f is the name of the workload's reads.
-func keysRead(op gen.Op, f string) []string { return keysOf(op, f, "read", "r") }
+func keysRead(op gen.Op, f string) []string {
+	if kinds.Reads(f) {
+		return keysOf(op, f, f, "r")
+	}
+	return keysOf(op, f, "read", "r")
+}
 
 // keysWritten returns the keys that op tries to change, as JSON. f is the name of the workload's reads.
 func keysWritten(op gen.Op, f string) []string {
@@ -65,7 +71,7 @@ func keysWritten(op gen.Op, f string) []string {
 
 // keysOf returns the keys of op, or of its micro-operations, for those that have one of the names.
 func keysOf(op gen.Op, f string, names ...string) (keys []string) {
-	if f == "read" && op.Key != nil && slices.Contains(names, op.F) {
+	if kinds.Reads(f) && op.Key != nil && slices.Contains(names, op.F) {
 		return []string{string(op.Key)}
 	}
 	var steps [][]json.RawMessage

@@ -5,6 +5,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // The budget for the results of reads, in bytes. The first amount covers all reads of most runs
@@ -40,7 +41,7 @@ func (r *rationed) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 		if op == nil {
 			return nil, r.with(rest, left), at
 		}
-		if g, left = rest, left+readBytesPerOp; left > 0 || op.F != "read" {
+		if g, left = rest, left+readBytesPerOp; left > 0 || !kinds.Reads(op.F) {
 			return op, r.with(rest, left), 0
 		}
 	}
@@ -48,7 +49,7 @@ func (r *rationed) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 
 func (r *rationed) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	left := r.left
-	if ev.Type == histories.OK && ev.F == "read" {
+	if ev.Type == histories.OK && kinds.Reads(ev.F) {
 		left -= int64(len(ev.Value))
 	}
 	return r.with(r.g.Update(ctx, ev), left)

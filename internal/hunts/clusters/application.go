@@ -18,8 +18,6 @@ import (
 
 // This file has the leads for applications, whose defects lie between their services.
 
-const idempotency = "idempotency"
-
 // applicationLeads has the leads that reveal most first. Broken connections on all links interrupt
 // requests at every step. The leads with outages spare the entry, so that its answers show how it copes.
 // Kills wait for a send, since the window of a dual write is short.

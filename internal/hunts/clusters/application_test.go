@@ -9,6 +9,8 @@ import (
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 )
 
+const idempotency = "idempotency"
+
 var withConnections = []string{"blackhole", "kill", "partition", "pause", "power", "reply-loss", "reset", "stop"}
 
 func TestApplicationsBeginBetweenTheirServices(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
@@ -194,8 +195,9 @@ func (p *Plan) withClientsAndSyncs(m store.Manifest) store.Manifest {
 // bearsManyClients reports whether the work of the checker of m grows slowly with the number of clients.
 func bearsManyClients(m store.Manifest) bool {
 	has := func(name string) bool { return slices.Contains(m.Variants, name) }
+	traits := workload.Of("", m.Workload)
 	repeatsValues := has(variant.Deletes) && !has(variant.WriteOnce) && !has(variant.ManyKeys)
-	return m.Model == "" && (m.Workload == "register" && !repeatsValues || m.Workload == "set" || m.Workload == "watch" || m.Workload == idempotency)
+	return m.Model == "" && traits.ManyClients && !(traits.Registers && repeatsValues)
 }
 
 // withBearableLoad returns m without the high load that its sequence asks for, if the checker or the client programs

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // showsData reports whether done, the first read of a workload, has returned something that a client
@@ -16,7 +17,7 @@ func showsData(done histories.Op) bool {
 		return slices.ContainsFunc(steps, func(step [3]any) bool { return isData(step[2]) })
 	}
 	var result any
-	return done.F == "read" && json.Unmarshal(done.Value, &result) == nil && isData(result)
+	return kinds.Reads(done.F) && json.Unmarshal(done.Value, &result) == nil && isData(result)
 }
 
 // isData reports whether v is a list with elements, a number other than 0, or an object with one of them.
