@@ -23,14 +23,19 @@ type workers func(submitted time.Duration) []time.Duration
 
 // run performs the workload jobs at these workers, with the default timeout. A recovery of 0 is the default.
 func (w workers) run(t *testing.T, model string, recovery time.Duration) outcome {
+	s := subjectOf(anySystem(), jobs.Name, model, 1)
+	s.TimeLimit, s.Recovery, s.Timeout = jobsLoad, recovery, 0
+	return s.run(t, behaviour{service: w.service()})
+}
+
+// service returns a store of jobs with these workers, for one run.
+func (w workers) service() service {
 	type result struct {
 		job raw
 		at  time.Duration
 	}
 	var results []result
-	s := subjectOf(anySystem(), jobs.Name, model, 1)
-	s.TimeLimit, s.Recovery, s.Timeout = jobsLoad, recovery, 0
-	return s.run(t, behaviour{service: func(tx *transaction, op histories.Op) any {
+	return func(tx *transaction, op histories.Op) any {
 		if op.F == jobs.Submit {
 			for _, at := range w(tx.now.Duration()) {
 				results = append(results, result{op.Value, at})
@@ -44,7 +49,7 @@ func (w workers) run(t *testing.T, model string, recovery time.Duration) outcome
 			}
 		}
 		return finished
-	}})
+	}
 }
 
 // finishing returns workers that finish the jobs of one period at the given times, and all others at once.
