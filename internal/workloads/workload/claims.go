@@ -76,7 +76,7 @@ func (c *Claims) add(e *evidence, d row) {
 	if exposed {
 		c.Exposed = append(c.Exposed, string(d.id))
 	}
-	relevant := d.under == nil || len(e.verified(d.under...)) > 0
+	relevant := d.under == nil || len(e.verifiedIf(d.under)) > 0
 	feasible := advice != "" && !(e.External && d.needsFault)
 	switch {
 	case d.summary:

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/idempotent"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -79,11 +80,11 @@ type row struct {
 	name string
 	rule rule
 
-	shown      string         // the name in text for readers, if it differs; see Shown
-	atLeader   string         // the name in the result of a run with a leader, if it differs
-	under      []nemesis.Kind // only a run with such a fault lists it as untried; nil: every run
-	needsFault bool           // a row of particular that no run without faults can expose
-	summary    bool           // it sums up other rows, so only hunts name it
+	shown      string                  // the name in text for readers, if it differs; see Shown
+	atLeader   string                  // the name in the result of a run with a leader, if it differs
+	under      func(nemesis.Kind) bool // only a run with such a fault lists it as untried; nil: every run
+	needsFault bool                    // a row of particular that no run without faults can expose
+	summary    bool                    // it sums up other rows, so only hunts name it
 }
 
 // particular has the defects that apply only to the workloads whose traits name them.
@@ -139,24 +140,28 @@ var general = []row{
 	{id: NoRestart, name: "nodes that cannot restart after a crash", rule: (*evidence).noRestart},
 	{id: MemoryOnly, name: "state kept only in memory", rule: (*evidence).memoryOnly},
 	{id: NoSync, name: "writes acknowledged before fsync", rule: (*evidence).noSync},
-	{id: LateSync, name: "answers that race with their fsync", rule: (*evidence).lateSync, under: only(nemesis.Power),
+	{id: LateSync, name: "answers that race with their fsync", rule: (*evidence).lateSync, under: faultkind.DropsUnsynced[nemesis.Kind],
 		shown: "writes acknowledged while their fsync is still in progress"},
-	{id: LossyFailover, name: "writes lost in a failover", rule: (*evidence).lossyFailover, under: outages},
-	{id: PausedAnswers, name: "answers of a node that was paused", rule: atTwoNodes((*evidence).pausedAnswers), under: only(nemesis.Pause),
+	{id: LossyFailover, name: "writes lost in a failover", rule: (*evidence).lossyFailover, under: faultkind.Restarts[nemesis.Kind]},
+	{id: PausedAnswers, name: "answers of a node that was paused", rule: atTwoNodes((*evidence).pausedAnswers), under: faultkind.Suspends[nemesis.Kind],
 		shown: "wrong answers from a client-facing node after a pause"},
-	{id: BadShutdown, name: "failures of an orderly shutdown", rule: (*evidence).badShutdown, under: only(nemesis.Stop),
+	{id: BadShutdown, name: "failures of an orderly shutdown", rule: (*evidence).badShutdown, under: shutsDown,
 		shown: "failures during a graceful shutdown"},
-	{id: TornFiles, name: "files that a crash leaves half updated", rule: (*evidence).tornFiles, under: only(nemesis.Power)},
-	{id: IgnoredDiskError, name: "ignored errors of a disk", rule: (*evidence).ignoredDiskError, under: only(nemesis.Disk)},
-	{id: WallClockLeases, name: "leases by the time of day", rule: (*evidence).wallClockLeases, under: only(nemesis.Clock),
+	{id: TornFiles, name: "files that a crash leaves half updated", rule: (*evidence).tornFiles, under: faultkind.DropsUnsynced[nemesis.Kind]},
+	{id: IgnoredDiskError, name: "ignored errors of a disk", rule: (*evidence).ignoredDiskError, under: failsCalls},
+	{id: WallClockLeases, name: "leases by the time of day", rule: (*evidence).wallClockLeases, under: faultkind.Skews[nemesis.Kind],
 		shown: "leases that rely on the wall clock"},
-	{id: UnnoticedDamage, name: "unnoticed damage to a file", rule: (*evidence).unnoticedDamage, under: only(nemesis.Corrupt),
+	{id: UnnoticedDamage, name: "unnoticed damage to a file", rule: (*evidence).unnoticedDamage, under: faultkind.Damages[nemesis.Kind],
 		shown: "undetected file corruption"},
-	{id: BadMembership, name: "failures while the members change", rule: underLoad(nemesis.Membership), under: only(nemesis.Membership)},
-	{id: BadMaintenance, name: "failures during maintenance", rule: underLoad(nemesis.Maintenance), under: only(nemesis.Maintenance)},
+	{id: BadMembership, name: "failures while the members change", rule: underLoad(faultkind.Removes), under: faultkind.Removes[nemesis.Kind]},
+	{id: BadMaintenance, name: "failures during maintenance", rule: underLoad(faultkind.Maintains), under: faultkind.Maintains[nemesis.Kind]},
 }
 
-func only(k nemesis.Kind) []nemesis.Kind { return []nemesis.Kind{k} }
+// shutsDown reports whether faults of the kind ask processes to end, and change nothing for good.
+func shutsDown(k nemesis.Kind) bool { return faultkind.Restarts(k) && faultkind.Of(k).Graceful }
+
+// failsCalls reports whether faults of the kind disturb calls on files, and damage no data.
+func failsCalls(k nemesis.Kind) bool { return faultkind.NeedsFiles(k) && !faultkind.Damages(k) }
 
 // Name returns the phrase for d, such as "state kept only in memory". d must be a constant of this package.
 func (d Defect) Name() string {

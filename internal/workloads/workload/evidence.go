@@ -182,9 +182,9 @@ func (e *evidence) tested(i int) bool {
 	return !redirected && !strings.HasPrefix(e.h.Error(end), histories.NotReceived)
 }
 
-// underLoad returns the rule of a defect that needs successful operations during a kind of fault.
-func underLoad(kind nemesis.Kind) rule {
+// underLoad returns the rule of a defect that needs successful operations during a fault whose kind fits.
+func underLoad(fits func(nemesis.Kind) bool) rule {
 	return func(e *evidence) (bool, string) {
-		return slices.ContainsFunc(e.verified(kind), func(f fault) bool { return e.anySuccess(f.Inject, f.Over) }), "a higher --rate"
+		return slices.ContainsFunc(e.verifiedIf(fits), func(f fault) bool { return e.anySuccess(f.Inject, f.Over) }), "a higher --rate"
 	}
 }

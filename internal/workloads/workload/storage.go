@@ -26,7 +26,6 @@ func (e *evidence) noRestart() (bool, string) {
 }
 
 func (e *evidence) badShutdown() (bool, string) {
-	shutsDown := func(k nemesis.Kind) bool { return faultkind.Restarts(k) && faultkind.Of(k).Graceful }
 	return e.restartAfter(e.verifiedIf(shutsDown), longer)
 }
 
