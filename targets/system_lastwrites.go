@@ -25,7 +25,7 @@ type lastWrites struct {
 	overwrites bool // a write hides the one before, so a batch has at most one for each object
 	opaque     bool // a read does not show whether it includes a certain write, so it is never repeated
 	// revisions are the workload's other kinds of writes, which need a known state. Each changes the objects of an
-	// acknowledged batch once more, unless the guarantee allows lag, or no such write has succeeded in the load.
+	// acknowledged batch once more, unless no such write has succeeded in the load.
 	revisions []revision
 }
 
@@ -96,9 +96,9 @@ func (l lastWrites) generator(p Params) gen.Generator {
 		Next: func(t writeTest, past rounds.Past) (gen.Generator, writeTest) {
 			if past.Rounds == 0 {
 				t.later, t.batchSize = l.requests(p, t.load, past.Finals)
-				t.sender = testSender{refusals: []system.NoEffect{system.Mismatch}, patience: stallLimit(p), spared: map[string]bool{}}
+				t.sender = testSender{refusals: []system.NoEffect{system.Mismatch, absent}, patience: stallLimit(p), spared: map[string]bool{}}
 				t.revisions = slices.DeleteFunc(slices.Clone(l.revisions), func(r revision) bool {
-					return p.CatchUpLimit > 0 || !slices.Contains(t.load, loadRequest{f: r.f, event: histories.OK})
+					return !slices.Contains(t.load, loadRequest{f: r.f, event: histories.OK})
 				})
 				for _, node := range p.Nodes {
 					t.sender.spared[node] = !slices.ContainsFunc(t.later, func(r testRequest) bool { return r.node == node })

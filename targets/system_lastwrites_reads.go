@@ -156,8 +156,10 @@ func lacks(write gen.Op, has, old map[keyValue]bool) (lacking bool) {
 	}
 	eachAccess(write, func(f, key string, value []byte) {
 		switch {
-		case f == "write", f == "w":
+		case f == "write", f == "w", f == "cas":
 			lacking = unchanged(key)
+		case f == "delete":
+			lacking = unchanged(key) && !has[keyValue{key, "null"}]
 		case f == "transfer":
 			lacking = unchanged(jsontext.Text(jsontext.Field(value, "to")))
 		case f == "append":

@@ -89,6 +89,9 @@ func linearizableRegisters(name, doc string, menu Menu, ops func(Params) gen.Gen
 
 var (
 	lastRegisterWrites = lastWrites{objects: onFirstKeys(storing("write")), overwrites: true, revisions: []revision{
+		{casRequest.F, func(_ json.RawMessage, n int) json.RawMessage { // it must be refused
+			return histories.Encode([]json.RawMessage{testValue(n), testValue(n)})
+		}},
 		{casRequest.F, func(written json.RawMessage, n int) json.RawMessage {
 			return histories.Encode([]json.RawMessage{written, testValue(n)})
 		}},

@@ -66,6 +66,37 @@ func TestOneKindOfWriteThatHasNoEffectAfterTheLoadIsFound(t *testing.T) {
 	}
 }
 
+func TestCompareThatIsSkippedAfterTheLoadIsFound(t *testing.T) {
+	unconditional := func(tx *transaction, op histories.Op) any {
+		if tx.now > afterLoad && op.F == "cas" && op.Node == "n3" {
+			op.F, op.Value = "write", as[[2]raw](op.Value)[1]
+		}
+		return serveRegisters(tx, op)
+	}
+	if o := subjectOf(anySystem(), "cas", "", 1).run(t, behaviour{service: unconditional}); o.Verdict != checker.Invalid {
+		t.Error(o)
+	}
+}
+
+func TestWatchThatOmitsDeletesAfterTheLoadIsFound(t *testing.T) {
+	s := subjectOf(anySystem(), "watch", "", 1)
+	s.Variants = []string{variant.Deletes}
+	var late []int64 // revisions of deletes
+	withoutLateDeletes := func(tx *transaction, op histories.Op) any {
+		answer := serveWatches(tx, op)
+		if revision, ok := answer.(int64); ok && op.F == "delete" && tx.now > afterLoad {
+			late = append(late, revision)
+		}
+		if events, ok := answer.([]watchEvent); ok && op.Node == "n3" {
+			return slices.DeleteFunc(events, func(e watchEvent) bool { return slices.Contains(late, e.Revision) })
+		}
+		return answer
+	}
+	if o := s.run(t, behaviour{service: withoutLateDeletes}); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
+		t.Error(o)
+	}
+}
+
 // testRequests returns the nodes that have performed a test request of o, and the time from the first such request
 // to the last final operation.
 func (o outcome) testRequests() (nodes []string, took time.Duration) {
