@@ -7,9 +7,14 @@ export CGO_ENABLED = 0
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
+# WITHOUT_DOCKER=yes leaves out the packages that containers-docker tests as a whole.
+DOCKER_PACKAGES = ./docker ./docker/images
+PACKAGES = $(if $(filter yes,$(WITHOUT_DOCKER)),$(filter-out $(shell go list $(DOCKER_PACKAGES)),$(shell go list ./...)),./...)
+# The whole runs in containers that .ci/run performs: a built-in target, each family of faults, and a find.
+DAILY_RUNS = TestContainers$$|TestContainerVault$$|TestContainerUpgrade/compatible|TestContainerStranger/^no-sync$$
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
-.PHONY: help build run test test-long quick lint lint-python lint-page selftest containers containers-docker containers-cli platforms compare recall release release-check
+.PHONY: help build run test test-long quick lint lint-python lint-page selftest containers containers-docker containers-daily containers-nightly platforms compare recall release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -22,12 +27,11 @@ run: build ## build, and test raft: in containers if a Docker Engine answers, el
 	./torture run raft
 
 test: ## test all packages, without containers, long searches and most runs in real time
-	go $(TEST) -short ./...
-	go -C examples $(TEST) -short ./...
+	go $(TEST) $(if $(LONG),,-short) $(PACKAGES)
+	go -C examples $(TEST) $(if $(LONG),,-short) ./...
 
-test-long: ## all tests that need no containers
-	go $(TEST) ./...
-	go -C examples $(TEST) ./...
+test-long: LONG = 1
+test-long: test ## all tests that need no containers
 
 quick: ## test the packages that uncommitted changes affect; SINCE=main includes the commits after main
 	@for dir in . examples; do \
@@ -65,21 +69,23 @@ selftest: ## find every planted bug but the rare ones, by simulating and by expl
 	go -C examples run ./counter $(SELFTEST)
 	go -C examples run ./counter $(SELFTEST) --explore --for 10m
 
-containers: containers-docker containers-cli ## the tests that need a Docker Engine
+containers: containers-docker containers-daily containers-nightly ## the tests that need a Docker Engine
 
 # These tests mostly wait, and judge no run.
 containers-docker:
-	$(CONTAINER_TEST) ./docker ./docker/images
+	$(CONTAINER_TEST) $(DOCKER_PACKAGES)
 	$(CONTAINER_TEST) -run Ext4 ./docker/internal/volatile
 
-# These need a nearly idle machine, since a run on a busy one gets no verdict. The tests
-# of cli cause the most load. They come last, since .ci/run starts selftest beside this task.
-containers-cli:
+# These need a nearly idle machine, since a run on a busy one gets no verdict.
+containers-daily:
+	$(CONTAINER_TEST) -run '$(DAILY_RUNS)' ./cli/internal/containertest
+
+containers-nightly:
 	$(CONTAINER_TEST) -run TestTutorialInContainers ./internal/repotest
 	TORTURE_DOCKER=1 go -C examples $(TEST) -count=1 -run UnderFaults ./python-register
 	go -C examples run ./counter run counter --world docker --seed 1 --nemesis partition --time-limit 15s
 	$(CONTAINER_TEST) -run Container ./cli
-	$(CONTAINER_TEST) -run Container ./cli/internal/containertest
+	$(CONTAINER_TEST) -run Container -skip '$(DAILY_RUNS)' -timeout 40m ./cli/internal/containertest
 
 platforms: build ## test on Debian 13's Docker and Podman, rootful and rootless; ENGINES=podman selects one, KEEP=1 keeps it up
 	internal/testaid/platforms/run $(if $(KEEP),-k) -c '$(CASES)' ./torture $(ENGINES)

@@ -5,9 +5,14 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
-    runs-on: ubuntu-latest
-    timeout-minutes: 40
+  check:
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, faults, tests, runs, selftest]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -17,4 +22,4 @@ jobs:
           go-version: "1.26.x"
       # The runner's own tsc is npm's latest, whose findings change without a commit.
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq node-typescript
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}

@@ -8,7 +8,7 @@ permissions:
 jobs:
   # What there is to run: whatever targets declare.
   targets:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     outputs:
       hunts: ${{ steps.list.outputs.hunts }}
       names: ${{ steps.list.outputs.names }}
@@ -28,7 +28,7 @@ jobs:
         with: {name: torture, path: torture}
   hunt:
     needs: targets
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -51,7 +51,7 @@ jobs:
   merge:
     needs: [targets, hunt]
     if: ${{ !cancelled() && needs.targets.result == 'success' }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     strategy:
       fail-fast: false
       matrix:
@@ -71,7 +71,7 @@ jobs:
           path: junit.xml
   containers:
     needs: targets
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -104,7 +104,7 @@ jobs:
           name: failing-containers-${{ matrix.target }}
           path: runs/
   systems:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     env:
       TORTURE_DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
@@ -138,12 +138,16 @@ jobs:
           path: runs/
   # The findings and controls of docs/reference/examples.md, and the container tests that are too long for CI.
   long:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         include:
+          - name: runs
+            command: make containers-nightly
+          - name: short
+            command: make test
           - name: examples
             command: examples/check ./torture
           - name: manual
@@ -182,7 +186,7 @@ jobs:
           name: failing-${{ matrix.name }}
           path: runs/
   race:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v7
@@ -191,7 +195,7 @@ jobs:
           go-version: "1.26.x"
       - run: go test -race -timeout 120m ./...
   comparisons:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v7
@@ -201,7 +205,7 @@ jobs:
       # Checkers against their definitions, on 100,000 histories or more.
       - run: go test -timeout 340m ./checker/... -rounds 20
   laws:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
@@ -213,7 +217,7 @@ jobs:
       - run: go test ./targets/all -run TestLaw -seeds 20
       - run: go test ./systems/all -timeout 60m -rounds 3
   fuzz:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@v7
@@ -239,7 +243,7 @@ jobs:
           name: failing-inputs
           path: "**/testdata/fuzz/"
   selftest:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
@@ -255,7 +259,7 @@ jobs:
           path: junit.xml
   # A snapshot for all platforms, so that a tag brings no surprise.
   release:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7

@@ -23,7 +23,7 @@ func TestWorkflows(t *testing.T) {
 		t.Fatal(err)
 	}
 	host := regexp.MustCompile(`\w+://\S+|\b[\w.-]+\.(com|org|net|io|dev)\b`)
-	call := regexp.MustCompile(`(?m)(?:run:|command:.*|^\s*step .*) make((?: [a-z-]+)+)`)
+	call := regexp.MustCompile(`(?m)(?:run:|command:.*|^.*\b(?:step|part) .*) make((?: [a-z-]+)+)`)
 	calls := 0
 	for _, file := range append(workflows, ".ci/run") {
 		text, err := os.ReadFile(file)
@@ -44,6 +44,31 @@ func TestWorkflows(t *testing.T) {
 	}
 	if calls == 0 {
 		t.Error("found no call of make")
+	}
+}
+
+func TestWorkflowRunsEachPartOfCIOnAPinnedRunner(t *testing.T) {
+	inRoot(t)
+	find := func(file, pattern string) (found []string) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
+			found = append(found, strings.Fields(strings.ReplaceAll(string(match[1]), ",", ""))...)
+		}
+		slices.Sort(found)
+		return slices.Compact(found)
+	}
+	declared, used := find(".ci/run", `all_parts='(.*)'`), find(".ci/run", `\bpart (\w+) '`)
+	if jobs := find(".github/workflows/ci.yml", `part: \[(.*)\]`); len(jobs) == 0 || !slices.Equal(jobs, declared) || !slices.Equal(jobs, used) {
+		t.Errorf("ci.yml runs the parts %v, but .ci/run declares %v and has steps of %v", jobs, declared, used)
+	}
+	workflows, _ := filepath.Glob(".github/workflows/*.yml")
+	for _, file := range workflows {
+		if runners := find(file, `runs-on: (\S*latest)`); runners != nil {
+			t.Errorf("%s runs on %v, which changes without a commit: name a version", file, runners)
+		}
 	}
 }
 

@@ -187,10 +187,12 @@ func (v vaults) wantValid(t *testing.T, c vaultCase) {
 	}
 }
 
-// TestContainerVault runs the correct store under the faults of disks, clocks and membership. It has
+// TestContainerVault runs the correct store under one fault of each family but that of upgrades. It has
 // a schedule, since drawn faults of so many kinds would need a longer run.
 func TestContainerVault(t *testing.T) {
-	flags := scheduled(t,
+	flags := scheduled(t, isolate, killOne, powerOne,
+		`"reset","targets":["n2"],"params":{"probability":0.02}`,
+		`"maintenance","targets":["n1"],"params":{"f":"drain","undo":"undrain"}`,
 		`"clock","targets":["n1"],"params":{"shape":"jump","offset":"-30s"}`,
 		`"disk","targets":["n3"],"params":{"shape":"fail-sync"}`,
 		`"membership","targets":["n2"]`,
