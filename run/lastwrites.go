@@ -10,11 +10,16 @@ import (
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
+// sendsLastWrites reports whether the target asks for last writes, and the workload has some. A run with a judge
+// program has none, since that program may rely on a state that no longer changes in the final phase.
+func (tr *Trial) sendsLastWrites() bool {
+	return tr.Target.SendsLastWrites && tr.Workload.LastWrites != nil && realsystem.JudgeOf(tr.System) == nil
+}
+
 // withLastWrites returns catchUp, followed by the operations of the workload's LastWrites if the nodes are those of a
-// real system whose target asks for them. catchUp may be nil. A run with a judge program has no last writes, since that program may rely on
-// a state that no longer changes in the final phase.
+// real system whose target asks for them. catchUp may be nil.
 func (tr *Trial) withLastWrites(catchUp gen.Generator, canaries *canary.Phase) gen.Generator {
-	if canaries == nil || !tr.Target.SendsLastWrites || tr.Workload.LastWrites == nil || realsystem.JudgeOf(tr.System) != nil {
+	if canaries == nil || !tr.sendsLastWrites() {
 		return catchUp
 	}
 	p, limit := tr.params, tr.catchUpLimit()

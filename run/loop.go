@@ -279,12 +279,19 @@ func (l *loop) note(op histories.Op, tell bool) error {
 	if tell {
 		l.Generator, l.calm = gen.Tell(l.Generator, l.view, op), 0
 	}
-	if l.canaries != nil {
-		var recorded bool
-		if op, recorded = l.canaries.Note(l.view, op); !recorded {
-			return nil
+	if l.canaries == nil {
+		return l.write(op)
+	}
+	for _, op := range l.canaries.Note(l.view, op) {
+		if err := l.write(op); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// write adds op to the history.
+func (l *loop) write(op histories.Op) error {
 	l.noteForReplicas(op)
 	l.events++
 	l.noted = op

@@ -1,10 +1,14 @@
 package run
 
 import (
+	"context"
 	"slices"
 
+	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/judge/refusal"
 	"github.com/torture-harness/torture/internal/workloads/canary"
@@ -34,7 +38,27 @@ func (s realSystem) canaries() *canary.Phase {
 	if len(m.Load) > 0 {
 		m.Rate = min(m.Rate, m.Load[0].Rate)
 	}
-	return canary.New(s.tr.recoveryOptions(), m.Rate)
+	return canary.New(s.tr.recoveryOptions(), m.Rate, s.tr.checksCanaries())
+}
+
+// checksCanaries reports whether the workload's checker judges the results of the canaries. If each key is
+// written only once, the canaries would write the same new keys as the last writes.
+func (tr *Trial) checksCanaries() bool {
+	return tr.sendsLastWrites() && tr.traits().OpenEnded && !tr.allowsLag() && !slices.Contains(tr.params.Variants, variant.WriteOnce)
+}
+
+// checkEarlyFirst returns the result of c for h. If h is already invalid before its canaries, it returns the result for that part.
+func checkEarlyFirst(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
+	r := c.Check(ctx, h)
+	if r.Verdict == checker.Valid {
+		return r
+	}
+	if before, ok := catchup.BeforeCanaries(h); ok {
+		if early := c.Check(ctx, before); early.Verdict == checker.Invalid {
+			return early
+		}
+	}
+	return r
 }
 
 // recoveryOptions returns the settings of the test of recovery.

@@ -193,7 +193,7 @@ func eachState(done gen.Op, yield func(keyValue)) {
 func unlessLacking(c checker.Checker) checker.Checker {
 	return amend(c, func(r *checker.Result, h histories.History) {
 		var finals []gen.Op
-		for i := checker.EndingOf(h).From; i < h.Len(); i++ {
+		for i := checker.EndingOf(h).From; i < h.Len() && !catchup.IsCanary(h, i); i++ {
 			if h.Process(i).Client() {
 				finals = append(finals, h.At(i))
 			}

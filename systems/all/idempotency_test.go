@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/idempotent"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/recovery"
@@ -83,7 +84,7 @@ func applicationSubject(seed uint64) subject { return subjectOf(anySystem(), "id
 // finalPhase returns the time from the first final operation to the last.
 func (o outcome) finalPhase() time.Duration {
 	last := o.history.Len() - 1
-	for !o.history.Final(last) {
+	for !o.history.Final(last) || catchup.IsCanary(o.history, min(last, o.history.Pair(last))) {
 		last--
 	}
 	return (o.history.Time(last) - o.history.Time(checker.EndingOf(o.history).From)).Duration()

@@ -3,6 +3,7 @@ package all
 import (
 	"context"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -97,11 +98,51 @@ func TestWatchThatOmitsDeletesAfterTheLoadIsFound(t *testing.T) {
 	}
 }
 
+// Only the operations of the ordinary load meet this defect, since test requests have other values.
+func TestDefectThatOnlyTheRecoveryProbeMeetsIsFound(t *testing.T) {
+	testValue := regexp.MustCompile(`2\d{9}`)
+	for _, workload := range []string{"register", "cas", "set", "append", "list-append", "rw-register"} {
+		s := subjectOf(anySystem(), workload, "", 1)
+		if workload == "list-append" || workload == "rw-register" {
+			s.Model = "strict-serializable"
+		}
+		s.Rate = 100
+		forgetful := func(tx *transaction, op histories.Op) any {
+			if tx.now < afterLoad || gen.ReadOnly(op) || testValue.Match(op.Value) || op.F == "cas" {
+				return services[workload](tx, op)
+			}
+			if op.F == "txn" {
+				return op.Value
+			}
+			return nil
+		}
+		if o := s.run(t, behaviour{service: forgetful}); o.Verdict != checker.Invalid || o.Anomalies[0].Part == "recovery" {
+			t.Errorf("%s: %v", workload, o)
+		}
+	}
+}
+
+// The probe's writes would turn a loss into a stale read, or hide that only one node has it.
+func TestRecoveryProbeKeepsTheSymptomOfAnEarlierDefect(t *testing.T) {
+	for _, workload := range []string{"register", "set", "append"} {
+		for name, b := range map[string]behaviour{"freezes": losing(midway, everywhere), "a follower freezes": losing(midway, toN3).withPrimary()} {
+			o := subjectOf(anySystem(), workload, "", 1).run(t, b)
+			before, probed := catchup.BeforeCanaries(o.history)
+			if got, want := firstSymptom(o.history, o.Result), firstSymptom(before, o.trial.Checker().Check(t.Context(), before)); !probed || got != want {
+				t.Errorf("%s, %s: checked the probe: %t, with %+v instead of %+v", workload, name, probed, got, want)
+			}
+		}
+	}
+}
+
 // testRequests returns the nodes that have performed a test request of o, and the time from the first such request
 // to the last final operation.
 func (o outcome) testRequests() (nodes []string, took time.Duration) {
 	h, began := o.history, histories.Time(0)
 	for c := range h.Spans() {
+		if catchup.IsCanary(h, c.Begin) {
+			break
+		}
 		if catchup.IsTest(h, c.Begin) {
 			if began == 0 {
 				began = h.Time(c.Begin)

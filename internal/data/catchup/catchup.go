@@ -20,6 +20,9 @@ const (
 	// Test is the field of a test request: a final operation that changes something, and need not succeed. Its value
 	// numbers the attempts.
 	Test = "test-request"
+	// Canary is the field of a test request that belongs to the recovery probe. It is an operation of the ordinary load,
+	// so it may also be a read, and no read of the run follows it on purpose.
+	Canary = "canary"
 )
 
 // Advice returns the end of the reason of the verdict Unknown if the last read that lacks something is provisional.
@@ -36,6 +39,14 @@ func With(op histories.Op, field string, value bool) histories.Op {
 
 // AsTest returns op as the attempt of a test request with the number n.
 func AsTest(op histories.Op, n int) histories.Op { return with(op, Test, histories.Encode(n)) }
+
+// AsCanary returns the invocation op as a test request of the recovery probe.
+func AsCanary(op histories.Op) histories.Op {
+	return with(AsTest(op, 0), Canary, json.RawMessage("true"))
+}
+
+// IsCanary reports whether op i of h invokes a test request of the recovery probe.
+func IsCanary(h histories.History, i int) bool { return h.Ext(i, Canary) != nil }
 
 // TestNumber returns the number that AsTest has given to an invocation. ok is false for any other invocation.
 func TestNumber(op histories.Op) (n int, ok bool) {

@@ -12,10 +12,30 @@ const StillArriving = "acknowledged writes were still arriving at the time limit
 // EndsArriving reports whether data still arrived when the final operations of h reached their time limit.
 func EndsArriving(h histories.History) bool {
 	last := h.Len() - 1
-	for last >= 0 && !(h.Final(last) && h.Type(last) == histories.Invoke) {
+	for last >= 0 && !(h.Final(last) && h.Type(last) == histories.Invoke && !IsCanary(h, last)) {
 		last--
 	}
 	return last >= 0 && h.Ext(last, Arriving) != nil
+}
+
+// BeforeCanaries returns the part of h before the first test request of the recovery probe. ok is false if h has none.
+// The probe's writes blur the evidence of an earlier defect, so this part gives that defect its better name and measure.
+func BeforeCanaries(h histories.History) (before histories.History, ok bool) {
+	end := 0
+	for end < h.Len() && !(h.Final(end) && IsCanary(h, end)) {
+		end++
+	}
+	if end == h.Len() {
+		return h, false
+	}
+	var b histories.Builder
+	b.Grow(end)
+	for i := range end {
+		if b.Add(h.At(i)) != nil {
+			return h, false
+		}
+	}
+	return b.History().WithCompleteness(h.Completeness()), true
 }
 
 // Tests has the invocations of a history's test requests, in ascending order.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/meaning"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
@@ -117,6 +118,7 @@ type Index struct {
 	h   histories.History
 	all []checker.Anomaly
 
+	early                   func() *Index // of the history before its canaries; it returns nil if there are none
 	line                    func() *timeline.Timeline
 	collections, deliveries func() *ledger
 	registers               func() *registers
@@ -137,6 +139,12 @@ func NewIndex(h histories.History, all []checker.Anomaly) *Index {
 	x.skips = sync.OnceValue(func() skips { return readSkips(h, x.changes()) })
 	x.counters = sync.OnceValue(func() Damage { return readCounters(h) })
 	x.rift = sync.OnceValue(x.findRift)
+	x.early = sync.OnceValue(func() *Index {
+		if before, ok := catchup.BeforeCanaries(h); ok {
+			return NewIndex(before, all)
+		}
+		return nil
+	})
 	return x
 }
 
@@ -144,6 +152,9 @@ func NewIndex(h histories.History, all []checker.Anomaly) *Index {
 func (x *Index) Of(a checker.Anomaly) Damage {
 	if !inHistory(x.h, a) {
 		return Damage{}
+	}
+	if early := x.early(); early != nil && inHistory(early.h, a) {
+		return early.Of(a)
 	}
 	if _, _, ok := contradiction(x.h, a); ok {
 		return x.rift().Damage

@@ -107,11 +107,15 @@ func NewAccount(o Options) *Account {
 // Add follows the faults itself.
 func (a *Account) Add(op histories.Op) {
 	switch injects := op.F == histories.Inject && op.Process.Nemesis(); {
+	case op.Ext[catchup.Canary] != nil: // its record follows
 	case op.Process.Client() && op.Type == histories.Invoke:
 		_, test := catchup.TestNumber(op)
 		a.open[op.Process] = call{scope: scope{class{op.F, a.ReadOnly(op)}, op.Node, string(op.Key)}, began: op.Time, faults: a.faults, calm: a.active == 0, final: op.Final, test: test}
 	case op.Process.Client():
-		c := a.open[op.Process]
+		c, open := a.open[op.Process]
+		if !open && op.Final && a.finals != nil { // of a canary
+			return
+		}
 		delete(a.open, op.Process)
 		c.ended, c.index, c.outcome, c.err = op.Time, op.Index, op.Type, op.Error
 		a.served[c.class] = a.served[c.class] || c.outcome == histories.OK

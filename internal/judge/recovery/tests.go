@@ -47,7 +47,7 @@ func (j judge) unwritableKey(a *Account) string {
 			switch k := byKey[in]; {
 			case !j.h.Final(c.Begin):
 				k.served = k.served || c.Outcome == histories.OK
-			case !catchup.IsTest(j.h, c.Begin), c.End == histories.Never:
+			case !catchup.IsTest(j.h, c.Begin), catchup.IsCanary(j.h, c.Begin), c.End == histories.Never:
 			case c.Outcome == histories.OK, j.Declares(in.f, j.h.Error(c.End)):
 				k.answered = true
 			default:
@@ -77,7 +77,7 @@ func (j judge) readBack() (nodes map[string]bool) {
 	needsRead := false
 	for c := range j.h.Spans() {
 		switch test := catchup.IsTest(j.h, c.Begin); {
-		case !j.h.Final(c.Begin):
+		case !j.h.Final(c.Begin), catchup.IsCanary(j.h, c.Begin):
 		case test && c.Outcome == histories.OK:
 			written = append(written, c)
 		case !test:

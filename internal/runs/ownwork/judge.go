@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/worlds/child"
@@ -89,8 +90,8 @@ func judgeWithin(ctx context.Context, patience time.Duration, command system.Pro
 func (p *program) feed(h histories.History) error {
 	defer p.Stdin.Close()
 	w := bufio.NewWriter(p.Stdin)
-	for _, op := range h.All() {
-		if recovery.IsCanary(op) { // no operation follows, and a judge need not know these records
+	for i, op := range h.All() {
+		if recovery.IsCanary(op) || catchup.IsCanary(h, i) { // only canaries follow, and a judge need not know them
 			break
 		}
 		if _, err := w.Write(append(histories.AppendJSON(w.AvailableBuffer(), op), '\n')); err != nil {

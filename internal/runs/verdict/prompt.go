@@ -11,6 +11,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/overload"
 	"github.com/torture-harness/torture/internal/judge/recovery"
@@ -166,6 +167,9 @@ func (e *evidence) allRequests() []request {
 	for i, op := range e.h.All() {
 		r := request{scope: scope{node: op.Node, key: string(op.Key)}, op: i, ended: op.Time, redirected: op.Error == string(system.NotLeader)}
 		if begin := e.h.Pair(i); op.Process.Client() && op.Type != histories.Invoke && begin >= 0 {
+			if catchup.IsCanary(e.h, begin) { // its record follows
+				continue
+			}
 			invoked := e.h.At(begin)
 			r.scope, r.began, r.ok = scope{invoked.F, gen.ReadOnly(invoked), invoked.Node, string(invoked.Key)}, invoked.Time, op.Type == histories.OK
 		} else if !recovery.IsCanary(op) {

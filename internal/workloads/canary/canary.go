@@ -3,7 +3,8 @@
 //
 // So the workload resumes after the final operations. Its requests are then called canaries. They
 // come last, so that they overwrite no evidence. The history has each as one record of the world,
-// which the checkers of the workload ignore.
+// which the checkers of the workload ignore. If a workload's checker needs no reads after the last write, the
+// history also has each canary as a test request, and that checker judges its result.
 //
 // An application must also recover while its load goes on, before the final operations. [Phase.Prolong]
 // sends these requests, which are called the aftermath.

@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/system"
 )
@@ -26,6 +27,7 @@ const (
 type Phase struct {
 	account *recovery.Account
 	rate    float64
+	checked bool          // see New
 	work    gen.Generator // the workload, where the main phase has left it; nil: it has ended
 	told    int           // index of the latest event that work knows
 
@@ -35,10 +37,11 @@ type Phase struct {
 	reconnected map[histories.Process]histories.Time
 }
 
-// New returns the phase for a run whose clients send rate requests per second.
-func New(o recovery.Options, rate float64) *Phase {
+// New returns the phase for a run whose clients send rate requests per second. If checked is true, the history
+// also has each canary as a test request, so that the workload's checker judges its result.
+func New(o recovery.Options, rate float64, checked bool) *Phase {
 	return &Phase{
-		account: recovery.NewAccount(o), rate: rate, inFlight: map[histories.Process]histories.Op{},
+		account: recovery.NewAccount(o), rate: rate, checked: checked, inFlight: map[histories.Process]histories.Op{},
 		refused: map[histories.Process]bool{}, reconnected: map[histories.Process]histories.Time{},
 	}
 }
@@ -82,10 +85,12 @@ func (f *followed) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 
 func (f *followed) String() string { return gen.Describe(f.work) }
 
-// Note takes the next event of the run, after the run's generator has got it. It returns the op that
-// the history gets for it. For the invocation of a canary or a recovery read there is none, and recorded is false.
-func (p *Phase) Note(ctx gen.Context, ev histories.Op) (op histories.Op, recorded bool) {
+// Note takes the next event of the run, after the run's generator has got it. It returns the ops that
+// the history gets for it, with consecutive indices. The invocation of a recovery read or of an unchecked canary has none.
+func (p *Phase) Note(ctx gen.Context, ev histories.Op) (ops []histories.Op) {
 	invoked, hidden := p.inFlight[ev.Process]
+	final := ev
+	final.Final = true
 	switch {
 	case !ev.Process.Client() || ev.Final:
 	case ev.Type == histories.Invoke && (p.begun || ev.Ext[untilField] != nil):
@@ -93,19 +98,24 @@ func (p *Phase) Note(ctx gen.Context, ev histories.Op) (op histories.Op, recorde
 		if p.begun && Reconnects(ev) {
 			p.refused[ev.Process], p.reconnected[ev.Process] = false, ev.Time
 		}
-		return op, false
+		if p.begun && p.checked {
+			return []histories.Op{catchup.AsCanary(final)}
+		}
+		return nil
 	case hidden:
 		delete(p.inFlight, ev.Process)
 		fromNode := ev.Error == string(system.NotLeader) || p.account.Declares(ev.F, ev.Error)
 		if p.begun && ev.Type == histories.Fail && !fromNode {
 			p.refused[ev.Process] = true
 		}
-		ev = recordOf(invoked, ev)
+		if ev = recordOf(invoked, ev); p.begun && p.checked {
+			ops, ev.Index = append(ops, final), ev.Index+1
+		}
 	case ev.Index > p.told: // the operation has outlasted the main phase
 		p.work = gen.Tell(p.work, ctx, ev)
 	}
 	p.account.Add(ev)
-	return ev, true
+	return append(ops, ev)
 }
 
 // Faulty reports whether the end of some fault has not been verified.
