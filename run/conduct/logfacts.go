@@ -135,7 +135,7 @@ func (r *logReader) readCrash(i int) testimony {
 // such a node, or in an internal service behind it.
 func (r *logReader) ofOutage(a checker.Anomaly) testimony {
 	stuck, from, to := r.involved(a), r.h.Time(slices.Min(a.Ops)), r.h.Time(r.h.Len()-1)
-	if kinds.TraitsOf(a.Kind).Overload == kinds.DuringOps { // the other kinds last until the end
+	if kinds.TraitsOf(a.Kind).Overload.EndsWithLastOp() {
 		to = r.h.Time(slices.Max(a.Ops))
 	}
 	if fact.WholeSystem.In(a.Facts) {

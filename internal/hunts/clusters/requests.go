@@ -91,10 +91,11 @@ func (p *Plan) withRequests(m store.Manifest, l lead, r *rand.Rand) store.Manife
 	if m.Variants == nil && len(offered) > 0 {
 		m.Variants, m.VariantsDrawn = drawVariants(r, offered, l), true
 	}
-	if m.Keys == "" && workload.Of("", m.Workload).FreshKeys && r.IntN(4) == 0 {
+	traits := workload.Of("", m.Workload).For(p.target.Workloads[i].Builtin())
+	if m.Keys == "" && traits.FreshKeys && r.IntN(4) == 0 {
 		m.Keys = "uniform:50"
 	}
-	if p.given.ReadShare != nil || m.Model != "" || !workload.Of("", m.Workload).Registers {
+	if p.given.ReadShare != nil || m.Model != "" || !traits.Registers {
 		return m
 	}
 	switch {

@@ -164,9 +164,11 @@ func newIndex() byName {
 				x.rules[k.Name] = k.Rule
 			}
 		}
-		for _, o := range c.Operations.Ops {
-			x.reads[o.Name] = x.reads[o.Name] || o.Reads
-			x.inserts[o.Name] = x.inserts[o.Name] || o.Inserts
+		for _, set := range append(slices.Collect(maps.Values(c.ByType)), c.Operations) {
+			for _, o := range set.Ops {
+				x.reads[o.Name] = x.reads[o.Name] || o.Reads
+				x.inserts[o.Name] = x.inserts[o.Name] || o.Inserts
+			}
 		}
 	}
 	return x

@@ -9,9 +9,10 @@ type Traits struct {
 	Noun string
 	// Story selects the sentences that explain the anomaly.
 	Story Story
-	// Measure selects how package extent measures the whole damage.
+	// Measure selects how package extent measures the whole damage. Explanations tell that damage in the measure's terms.
 	Measure Measure
-	// Overload says when late nodes can explain the anomaly. It matters only for a kind in Declaration.Timely.
+	// Overload says when late nodes can explain the anomaly. Only a kind in Declaration.Timely is ever excused.
+	// The condition also says whether the anomaly is over with its last op: see EndsWithLastOp.
 	Overload Overload
 
 	// Secondary means that checkers tend to report a plainer kind beside it for the same defect. Explanations prefer that one.
@@ -134,6 +135,9 @@ const (
 	Exit          // a process in a container has ended, and its log may show why
 	Panic         // a node written in Go has panicked, and its record has the stack
 )
+
+// EndsWithLastOp reports whether an anomaly with this condition is over with its last op. Otherwise it may last until the end of the run.
+func (o Overload) EndsWithLastOp() bool { return o == DuringOps || o == DuringDelay }
 
 // with returns k with these traits.
 func (k Kind) with(t Traits) Kind {

@@ -41,7 +41,7 @@ func Explains(h histories.History, t *timeline.Timeline, kind string, ops []int)
 		return true
 	case when == kinds.AtLastOp:
 		return t.LateBetween(slices.Max(ops), slices.Max(ops), 2*margin)
-	case passes(when):
+	case when.EndsWithLastOp():
 		return t.LateBetween(slices.Min(ops), slices.Max(ops), margin)
 	}
 	return t.LateBetween(slices.Min(ops), -1, margin)
@@ -57,9 +57,6 @@ func conditionOf(kind string) (when kinds.Overload, name string) {
 	return kinds.TraitsOf(family).Overload, name
 }
 
-// passes reports whether an anomaly with this condition is over with its last op.
-func passes(when kinds.Overload) bool { return when == kinds.DuringOps || when == kinds.DuringDelay }
-
 // endOf returns the last of the ops of an anomaly. One without ops is about the whole history.
 func endOf(ops []int) int {
 	if len(ops) == 0 {
@@ -70,7 +67,7 @@ func endOf(ops []int) int {
 
 // until returns the op up to which an anomaly may have lasted.
 func until(when kinds.Overload, ops []int) int {
-	if passes(when) {
+	if when.EndsWithLastOp() {
 		return endOf(ops)
 	}
 	return histories.Never

@@ -121,8 +121,8 @@ func (j *judgement) doubtAdministration() string {
 func (j *judgement) likelyRenames(unknownOps []*calls) (rs Renames) {
 	for _, c := range unknownOps {
 		name := j.likelyName(c, j.w)
-		if name == "read" && j.w.Is(meaning.JudgesFinals) && j.followsUpdates(c, j.w) {
-			name = "final-read"
+		if name == j.w.Reader() && j.w.Is(meaning.JudgesFinals) && j.followsUpdates(c, j.w) {
+			name = "final-" + name
 		}
 		if name != "" && c.name != "" {
 			rs = append(rs, Rename{c.name, name})
