@@ -86,7 +86,9 @@ func (a *audit) next(p Params, past rounds.Past) (round gen.Generator) {
 		switch a.step++; a.step - 1 {
 		case sendNew:
 			a.loaded, a.sender = a.books.lastRequest, testSender{refusals: []system.NoEffect{idempotent.KeyInUse}, patience: p.Recovery / 4}
-			a.sender = a.sender.with(a.newRequests(p, nodes, max(objects, 2*len(nodes)))...)
+			for _, r := range a.newRequests(p, nodes, max(objects, 2*len(nodes))) {
+				a.sender = a.sender.with(r, r, r) // each attempt has a new key, and a node must tell those of one account apart
+			}
 		case sendRepeats:
 			a.sender = a.sender.with(a.repeats(p, past, append(acknowledgedTests(past.Finals), a.lastRepeats()...))...)
 		case sendTrailers:

@@ -340,3 +340,15 @@ func TestOverloadExcusesOnlyLateDeliveries(t *testing.T) {
 		t.Errorf("overloaded throughout: %v", got)
 	}
 }
+
+func TestNodeThatConfusesTheKeysOfAnAccountAfterTheLoadIsFound(t *testing.T) {
+	confusing := func(tx *transaction, op histories.Op) any {
+		if known := tx.values(op.Key); op.F == idempotent.Submit && op.Node == "n2" && len(known) > 0 && as[storedEffect](known[0]).At > afterLoad {
+			return as[storedEffect](known[0]).ID
+		}
+		return application{}.serve(tx, op)
+	}
+	if o := applicationSubject(1).run(t, behaviour{service: confusing}); o.Verdict != checker.Invalid {
+		t.Error(o)
+	}
+}
