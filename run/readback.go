@@ -13,6 +13,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/corruption"
 	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/internal/judge/kinds"
@@ -131,7 +132,7 @@ func readBackChecker(f string, real bool) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		a := newKeyAccount(f)
 		for i := range h.Len() {
-			if h.Process(i).Client() {
+			if h.Process(i).Client() && !catchup.IsCanary(h, i) {
 				a.add(h.At(i))
 			}
 		}

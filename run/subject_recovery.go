@@ -38,7 +38,11 @@ func (s realSystem) canaries() *canary.Phase {
 	if len(m.Load) > 0 {
 		m.Rate = min(m.Rate, m.Load[0].Rate)
 	}
-	return canary.New(s.tr.recoveryOptions(), m.Rate, s.tr.checksCanaries())
+	p := canary.New(s.tr.recoveryOptions(), m.Rate)
+	if s.tr.checksCanaries() {
+		p.Check(s.tr.rationed)
+	}
+	return p
 }
 
 // checksCanaries reports whether the workload's checker judges the results of the canaries. If each key is

@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
@@ -94,7 +95,7 @@ const loopMin = 3
 func crashLoops(f *checker.Findings, h histories.History, line *timeline.Timeline) {
 	final, served := checker.EndingOf(h).From, map[string]int{} // by node: its last success
 	for i := final; i < h.Len(); i++ {
-		if h.Process(i).Client() && h.Type(i) == histories.OK {
+		if h.Process(i).Client() && h.Type(i) == histories.OK && !catchup.IsCanary(h, i) {
 			served[h.Node(i)] = i
 		}
 	}

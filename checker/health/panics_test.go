@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 )
 
 func TestPanics(t *testing.T) {
@@ -46,6 +47,7 @@ func TestCrashLoop(t *testing.T) {
 		{[]histories.Op{crash, crash, crash, ask, fail}, false, true},
 		{[]histories.Op{ask, fail, crash, crash, crash}, true, true},
 		{[]histories.Op{ask, fail, crash, crash, crash, ask, ok}, false, false},
+		{[]histories.Op{ask, ok, crash, crash, crash, catchup.AsCanary(ask), ok}, true, false},
 	} {
 		h := inTurn(t, c.ops...)
 		loop, unrecovered := Panics().Check(t.Context(), h).Anomalies, Recovery(RecoveryOptions{}).Check(t.Context(), h).Anomalies

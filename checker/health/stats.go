@@ -112,6 +112,9 @@ type stats struct {
 // operations succeeded.
 func (s *stats) read(h histories.History) {
 	for c := range h.Spans() {
+		if catchup.IsCanary(h, c.Begin) {
+			continue
+		}
 		if len(s.byF) == 0 {
 			s.first = h.Time(c.Begin)
 		}

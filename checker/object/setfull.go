@@ -334,7 +334,7 @@ func (t *timelines) reportStale(i int, lastReads map[string]int) {
 	switch {
 	case t.reads[t.present[i]].begin < lacking.begin:
 		fate = "a concurrent read returns it"
-	case t.linearizable && node != "" && t.h.Final(lacking.begin) && lastReads[node] == lacking.begin:
+	case t.linearizable && node != "" && catchup.AtRest(t.h, lacking.begin) && lastReads[node] == lacking.begin:
 		proof, fate = proof.With(fact.LostAtNode.Holds()), "it is lost at "+node+", since only other nodes return it later"
 	}
 	t.Reportf("stale", []int{known, lacking.end}, proof, "op %d lacks %s, %s; %s", lacking.end, name, t.evidence(known), fate)

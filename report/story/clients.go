@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -178,7 +179,7 @@ func missing(s *scene) []string {
 		verb = "returned " + e + " to"
 	}
 	first := fmt.Sprintf("%s %s %s %s", s.actor(known), verb, s.request(known), s.at(known))
-	if s.h.Final(s.last) {
+	if catchup.AtRest(s.h, s.last) {
 		final = "the final "
 	}
 	return []string{capital(first), fmt.Sprintf("Then %s answered %s%s without %s %s%s",

@@ -7,13 +7,14 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
 // lostAtNodes returns a sentence about a write that some nodes still lack in their last final read,
 // while others return it. It returns "" if the anomaly's set or register has no such write.
 func (s *scene) lostAtNodes() string {
-	if !s.Foreign || !s.onlyClients() {
+	if !s.Foreign || !s.onlyClients() || catchup.IsCanary(s.h, s.last) {
 		return ""
 	}
 	if element, ok := fact.Missing.In(s.Facts); ok && s.reads(s.last) {
@@ -29,7 +30,7 @@ func (s *scene) lostAtNodes() string {
 func (s *scene) lastFinalReads() (reads []int) {
 	asked := map[string]bool{"": true}
 	for i := s.h.Len() - 1; i >= 0; i-- {
-		if s.h.Final(i) && s.reads(i) && s.h.KeyID(i) == s.h.KeyID(s.last) && !asked[s.node(i)] {
+		if catchup.AtRest(s.h, i) && s.reads(i) && s.h.KeyID(i) == s.h.KeyID(s.last) && !asked[s.node(i)] {
 			asked[s.node(i)] = true
 			reads = append(reads, i)
 		}
@@ -64,7 +65,7 @@ func (s *scene) lostWrite() string {
 	update := -1
 	lastEnd := map[string]int{"null": -1} // by value: the latest completion of an update that leaves it
 	for call := range s.h.Spans() {
-		if s.h.KeyID(call.Begin) != s.h.KeyID(s.last) || call.Outcome == histories.Fail {
+		if s.h.KeyID(call.Begin) != s.h.KeyID(s.last) || call.Outcome == histories.Fail || catchup.IsCanary(s.h, call.Begin) {
 			continue
 		}
 		switch v := s.written(call.Begin); {

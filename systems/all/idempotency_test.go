@@ -84,7 +84,7 @@ func applicationSubject(seed uint64) subject { return subjectOf(anySystem(), "id
 // finalPhase returns the time from the first final operation to the last.
 func (o outcome) finalPhase() time.Duration {
 	last := o.history.Len() - 1
-	for !o.history.Final(last) || catchup.IsCanary(o.history, min(last, o.history.Pair(last))) {
+	for !catchup.AtRest(o.history, last) {
 		last--
 	}
 	return (o.history.Time(last) - o.history.Time(checker.EndingOf(o.history).From)).Duration()

@@ -135,6 +135,30 @@ func TestRecoveryProbeKeepsTheSymptomOfAnEarlierDefect(t *testing.T) {
 	}
 }
 
+// The recovery probe's operations are for the workload's checker. They are no load, no read-back and no sign of a node's health.
+func TestOtherPartsIgnoreTheOperationsOfTheRecoveryProbe(t *testing.T) {
+	refusesLoad := answering(histories.Fail, "read-only", func(op histories.Op) bool { return op.Time < afterLoad && !gen.ReadOnly(op) })
+	for name, b := range map[string]behaviour{"correct": {}, "no write of the load succeeds": {answer: refusesLoad}} {
+		o := subjectOf(anySystem(), "register", "", 1).run(t, b)
+		var without histories.Builder
+		for i, op := range o.history.All() {
+			if catchup.IsCanary(o.history, i) {
+				op = histories.Op{Index: i, Time: op.Time, Process: histories.World, Type: histories.Info, F: "nothing"}
+			}
+			if err := without.Add(op); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r := o.trial.Checker().Check(t.Context(), without.History())
+		if _, probed := catchup.BeforeCanaries(o.history); !probed || r.Verdict != o.Verdict {
+			t.Errorf("%s: checked the probe: %t; %v, but %s without the probe's operations", name, probed, o, r.Verdict)
+		}
+		if got, want := histories.Encode(o.Parts[1:]), histories.Encode(r.Parts[1:]); !slices.Equal(got, want) {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}
+
 // testRequests returns the nodes that have performed a test request of o, and the time from the first such request
 // to the last final operation.
 func (o outcome) testRequests() (nodes []string, took time.Duration) {

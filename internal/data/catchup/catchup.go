@@ -45,8 +45,20 @@ func AsCanary(op histories.Op) histories.Op {
 	return with(AsTest(op, 0), Canary, json.RawMessage("true"))
 }
 
-// IsCanary reports whether op i of h invokes a test request of the recovery probe.
-func IsCanary(h histories.History, i int) bool { return h.Ext(i, Canary) != nil }
+// IsCanary reports whether op i of h invokes or completes a test request of the recovery probe. Only the workload's
+// checker should count these, since the probe has records of its own.
+func IsCanary(h histories.History, i int) bool {
+	if !h.Final(i) {
+		return false
+	}
+	if begin := h.Pair(i); begin >= 0 && begin < i {
+		i = begin
+	}
+	return h.Ext(i, Canary) != nil
+}
+
+// AtRest reports whether op i of h is a final operation that precedes the recovery probe, whose load never comes to rest.
+func AtRest(h histories.History, i int) bool { return h.Final(i) && !IsCanary(h, i) }
 
 // TestNumber returns the number that AsTest has given to an invocation. ok is false for any other invocation.
 func TestNumber(op histories.Op) (n int, ok bool) {

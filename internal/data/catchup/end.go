@@ -12,7 +12,7 @@ const StillArriving = "acknowledged writes were still arriving at the time limit
 // EndsArriving reports whether data still arrived when the final operations of h reached their time limit.
 func EndsArriving(h histories.History) bool {
 	last := h.Len() - 1
-	for last >= 0 && !(h.Final(last) && h.Type(last) == histories.Invoke && !IsCanary(h, last)) {
+	for last >= 0 && !(AtRest(h, last) && h.Type(last) == histories.Invoke) {
 		last--
 	}
 	return last >= 0 && h.Ext(last, Arriving) != nil
@@ -22,7 +22,7 @@ func EndsArriving(h histories.History) bool {
 // The probe's writes blur the evidence of an earlier defect, so this part gives that defect its better name and measure.
 func BeforeCanaries(h histories.History) (before histories.History, ok bool) {
 	end := 0
-	for end < h.Len() && !(h.Final(end) && IsCanary(h, end)) {
+	for end < h.Len() && !IsCanary(h, end) {
 		end++
 	}
 	if end == h.Len() {

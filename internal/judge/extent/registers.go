@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
@@ -191,7 +192,7 @@ func (all *registers) compare(r *register) {
 	}
 	var finals []sighting // each node's last one
 	for _, s := range r.sightings {
-		if all.h.Final(s.Begin) {
+		if catchup.AtRest(all.h, s.Begin) {
 			finals = append(slices.DeleteFunc(finals, func(old sighting) bool { return all.h.Node(old.Begin) == all.h.Node(s.Begin) }), s)
 		}
 		r.eachMissed(r.shown, s, undo)
@@ -201,7 +202,7 @@ func (all *registers) compare(r *register) {
 		case u == nil:
 		case r.lastFound[u.value] > s.Begin:
 			all.lagging++
-		case all.h.Final(s.Begin) || all.mayHaveForgotten(all.h.Node(s.Begin), u.Begin, s.End):
+		case catchup.AtRest(all.h, s.Begin) || all.mayHaveForgotten(all.h.Node(s.Begin), u.Begin, s.End):
 			all.losing++
 			r.eachMissed(r.known, s, undo)
 		}

@@ -77,7 +77,7 @@ func (j judge) readBack() (nodes map[string]bool) {
 	needsRead := false
 	for c := range j.h.Spans() {
 		switch test := catchup.IsTest(j.h, c.Begin); {
-		case !j.h.Final(c.Begin), catchup.IsCanary(j.h, c.Begin):
+		case !catchup.AtRest(j.h, c.Begin):
 		case test && c.Outcome == histories.OK:
 			written = append(written, c)
 		case !test:

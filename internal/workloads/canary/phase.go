@@ -27,9 +27,10 @@ const (
 type Phase struct {
 	account *recovery.Account
 	rate    float64
-	checked bool          // see New
 	work    gen.Generator // the workload, where the main phase has left it; nil: it has ended
 	told    int           // index of the latest event that work knows
+
+	checked func(gen.Generator) gen.Generator // see Check; nil: the history has only records of the canaries
 
 	begun       bool
 	inFlight    map[histories.Process]histories.Op
@@ -37,14 +38,17 @@ type Phase struct {
 	reconnected map[histories.Process]histories.Time
 }
 
-// New returns the phase for a run whose clients send rate requests per second. If checked is true, the history
-// also has each canary as a test request, so that the workload's checker judges its result.
-func New(o recovery.Options, rate float64, checked bool) *Phase {
+// New returns the phase for a run whose clients send rate requests per second.
+func New(o recovery.Options, rate float64) *Phase {
 	return &Phase{
-		account: recovery.NewAccount(o), rate: rate, checked: checked, inFlight: map[histories.Process]histories.Op{},
+		account: recovery.NewAccount(o), rate: rate, inFlight: map[histories.Process]histories.Op{},
 		refused: map[histories.Process]bool{}, reconnected: map[histories.Process]histories.Time{},
 	}
 }
+
+// Check makes the history have each canary also as a test request, so that the workload's checker judges its result.
+// shape returns the canaries' workload with the restrictions that keep the history small.
+func (p *Phase) Check(shape func(work gen.Generator) gen.Generator) { p.checked = shape }
 
 // Follow returns a generator with the operations of work, for the main phase. The canaries continue
 // where that generator stops, so they repeat no value that must be unique. A nil Phase returns work.
@@ -98,7 +102,7 @@ func (p *Phase) Note(ctx gen.Context, ev histories.Op) (ops []histories.Op) {
 		if p.begun && Reconnects(ev) {
 			p.refused[ev.Process], p.reconnected[ev.Process] = false, ev.Time
 		}
-		if p.begun && p.checked {
+		if p.begun && p.checked != nil {
 			return []histories.Op{catchup.AsCanary(final)}
 		}
 		return nil
@@ -108,7 +112,7 @@ func (p *Phase) Note(ctx gen.Context, ev histories.Op) (ops []histories.Op) {
 		if p.begun && ev.Type == histories.Fail && !fromNode {
 			p.refused[ev.Process] = true
 		}
-		if ev = recordOf(invoked, ev); p.begun && p.checked {
+		if ev = recordOf(invoked, ev); p.begun && p.checked != nil {
 			ops, ev.Index = append(ops, final), ev.Index+1
 		}
 	case ev.Index > p.told: // the operation has outlasted the main phase
@@ -136,7 +140,9 @@ func (p *Phase) Begin(ctx gen.Context) gen.Generator {
 	if p.begun || p.work == nil || !p.Serves(ctx) {
 		return nil
 	}
-	p.begun = true
+	if p.begun = true; p.checked != nil {
+		p.work = p.checked(p.work)
+	}
 	limit := p.account.Recovery + 2*p.account.Patience // for a workload that has no request; see recovery.Probe.Until
 	if p.account.Aftermath.Collapsed() {               // the canaries only show whether the pause has helped
 		limit = afterCollapse
