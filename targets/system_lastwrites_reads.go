@@ -110,6 +110,11 @@ func (b batch) readOf(write gen.Op) gen.Op {
 			return gen.Op{F: "read", Value: b.before[0].Value}
 		}
 	}
+	for _, ev := range b.before {
+		if kinds.Reads(ev.F) {
+			return gen.Op{F: ev.F, Key: write.Key}
+		}
+	}
 	return gen.Op{F: "read", Key: write.Key}
 }
 
