@@ -98,7 +98,7 @@ func (tr *Trial) phases(start histories.Time, canaries *canary.Phase, load *load
 		g = rounds.After(g, tr.readBack(reads))
 	}
 	if last := tr.withLastWrites(tr.catchUp(), canaries); last != nil {
-		g = rounds.After(g, last)
+		g = rounds.After(g, tr.sized(last))
 	}
 	if tr.underLoad() > 0 {
 		return canaries.Hurry(g)

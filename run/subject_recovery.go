@@ -48,7 +48,8 @@ func (s realSystem) canaries() *canary.Phase {
 // checksCanaries reports whether the workload's checker judges the results of the canaries. If each key is
 // written only once, the canaries would write the same new keys as the last writes.
 func (tr *Trial) checksCanaries() bool {
-	return tr.sendsLastWrites() && tr.traits().OpenEnded && !tr.allowsLag() && !slices.Contains(tr.params.Variants, variant.WriteOnce)
+	strict := !tr.allowsLag() || tr.Workload.Builtin() && slices.Contains(strictModels, tr.Manifest.Model) && len(tr.Target.Permits) == 0
+	return tr.sendsLastWrites() && tr.traits().OpenEnded && strict && !slices.Contains(tr.params.Variants, variant.WriteOnce)
 }
 
 // checkEarlyFirst returns the result of c for h. If h is already invalid before its canaries, it returns the result for that part.

@@ -63,7 +63,11 @@ func logsOf(name, doc string, write system.Request) Workload {
 			sends := func(load logLoad, nodes []string) []testRequest {
 				keys := slices.Sorted(maps.Keys(load.ends))
 				return atEachNode(nodes, testsPerNode, min(len(keys), objects), func(i, n int) gen.Op {
-					return gen.Op{F: write.F, Value: histories.Encode([][]any{{"send", keys[i], fmt.Sprint("test", n)}})}
+					steps := [][]any{{"send", keys[i], fmt.Sprint("test", n)}}
+					if write.F == logTxnRequest.F { // only a transaction over several logs can be torn
+						steps = append(steps, []any{"send", keys[(i+1)%len(keys)], fmt.Sprint("second", n)})
+					}
+					return gen.Op{F: write.F, Value: histories.Encode(steps)}
 				})
 			}
 			return afterTests(p, sends, inRounds(logLoad.after, func(load logLoad, past rounds.Past) gen.Generator { return sweepRound(p, write.F, load, past) }))

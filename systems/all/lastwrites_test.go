@@ -159,6 +159,51 @@ func TestOtherPartsIgnoreTheOperationsOfTheRecoveryProbe(t *testing.T) {
 	}
 }
 
+func TestCounterThatRepeatsEarlierAddsAfterTheLoadIsFound(t *testing.T) {
+	added := map[string]bool{}
+	repeating := func(tx *transaction, op histories.Op) any {
+		if at := string(op.Key) + op.Node; tx.now > afterLoad && op.F == "add" {
+			if added[at] { // each node's test requests go to different counters
+				serveCounters(tx, op)
+			}
+			added[at] = true
+		}
+		return serveCounters(tx, op)
+	}
+	if o := subjectOf(anySystem(), "counter", "", 1).run(t, behaviour{service: repeating}); o.Verdict != checker.Invalid {
+		t.Error(o)
+	}
+}
+
+func TestTransactionThatIsTornAfterTheLoadIsFound(t *testing.T) {
+	tearing := func(tx *transaction, op histories.Op) any {
+		if steps := as[[]raw](op.Value); tx.now > afterLoad && op.F == "txn" && len(steps) > 1 && op.Final {
+			op.Value = histories.Encode(steps[:1])
+			second := as[[3]raw](steps[1])
+			done := as[[]raw](histories.Encode(services["kafka-txn"](tx, op)))
+			return append(done, histories.Encode([]any{"send", second[1], []any{1e6 + tx.revision, second[2]}}))
+		}
+		return services["kafka-txn"](tx, op)
+	}
+	if o := subjectOf(anySystem(), "kafka-txn", "", 1).run(t, behaviour{service: tearing}); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
+		t.Error(o)
+	}
+}
+
+func TestSomeTestRequestsHaveLargeValues(t *testing.T) {
+	for _, workload := range []string{"register", "queue", "kafka", "watch"} {
+		s := subjectOf(anySystem(), workload, "", 1)
+		s.Variants = []string{variant.LargeValues}
+		o, padded := s.run(t, behaviour{}), false
+		for i := range o.history.Len() {
+			padded = padded || catchup.IsTest(o.history, i) && catchup.AtRest(o.history, i) && o.history.Ext(i, "sizes") != nil
+		}
+		if o.Verdict != checker.Valid || !padded {
+			t.Errorf("%s: %v; a test request is padded: %t", workload, o, padded)
+		}
+	}
+}
+
 // testRequests returns the nodes that have performed a test request of o, and the time from the first such request
 // to the last final operation.
 func (o outcome) testRequests() (nodes []string, took time.Duration) {

@@ -89,11 +89,11 @@ var workloads = map[string]Traits{
 		Files:   Files{Guesses: "lock"},
 	},
 	"counter": {
-		shows: allSymptoms, access: objectAccess, adapt: discountBlurredReads,
+		OpenEnded: true, shows: allSymptoms, access: objectAccess, adapt: discountBlurredReads,
 		Files: Files{Checker: "counter strict=true", Guesses: "counter"},
 	},
 	"unique-ids": {
-		Immediate: true, shows: loneWrites | lostWrites, access: numberingAccess("generate"), oneKey: true,
+		Immediate: true, OpenEnded: true, shows: loneWrites | lostWrites, access: numberingAccess("generate"), oneKey: true,
 		adapt: adaptToRandomIDs,
 		Files: Files{Checker: "unique-ids", Guesses: "unique-ids"},
 	},
