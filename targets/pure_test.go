@@ -50,7 +50,7 @@ func TestRecordsArePure(t *testing.T) {
 func TestLedgerIsPure(t *testing.T) {
 	short.Skip(t, "a second look for impure code")
 	const module = "github.com/torture-harness/torture/"
-	allowed := []string{module + "histories", module + "nemesis"}
+	allowed := []string{module + "histories", module + "nemesis", module + "internal/data/faultkind"}
 	for _, wrong := range newPurist(t).check(module+"nemesis/ledger", allowed, nodeFiles(t, "../nemesis/ledger")) {
 		t.Error(wrong)
 	}
