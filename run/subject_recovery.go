@@ -48,8 +48,10 @@ func (s realSystem) canaries() *canary.Phase {
 // checksCanaries reports whether the workload's checker judges the results of the canaries. If each key is
 // written only once, the canaries would write the same new keys as the last writes.
 func (tr *Trial) checksCanaries() bool {
-	strict := !tr.allowsLag() || tr.Workload.Builtin() && slices.Contains(strictModels, tr.Manifest.Model) && len(tr.Target.Permits) == 0
-	return tr.sendsLastWrites() && tr.traits().OpenEnded && strict && !slices.Contains(tr.params.Variants, variant.WriteOnce)
+	t := tr.traits()
+	suitsModel := t.OpenEndedIfStale || slices.Contains(strictModels, tr.Manifest.Model)
+	sound := !tr.allowsLag() || tr.Workload.Builtin() && suitsModel && len(tr.Target.Permits) == 0
+	return tr.sendsLastWrites() && t.OpenEnded && sound && !slices.Contains(tr.params.Variants, variant.WriteOnce)
 }
 
 // checkEarlyFirst returns the result of c for h. If h is already invalid before its canaries, it returns the result for that part.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
@@ -186,7 +187,7 @@ func (k *keyScan) checkFinalReads() {
 	var finals []int32
 	longest, shown := int32(0), map[int32]bool(nil)
 	for _, r := range k.reads {
-		if t := k.txnOf(r); !t.OK || !t.Timed || !k.h.Final(int(t.Begin)) {
+		if t := k.txnOf(r); !t.OK || !t.Timed || !catchup.AtRest(k.h, int(t.Begin)) {
 			continue
 		}
 		run := k.mopsOf(k.mops[r].txn, k.mops[r].key)

@@ -204,6 +204,18 @@ func TestSomeTestRequestsHaveLargeValues(t *testing.T) {
 	}
 }
 
+func TestRecoveryProbeIsCheckedUnderWeakIsolation(t *testing.T) {
+	twice := func(tx *transaction, op histories.Op) any {
+		if tx.now > afterLoad && strings.Count(string(op.Value), `"append"`) > 1 { // a test request has only one append
+			services["list-append"](tx, op)
+		}
+		return services["list-append"](tx, op)
+	}
+	if o := subjectOf(anySystem(), "list-append", "read-committed", 1).run(t, behaviour{service: twice}); o.Verdict != checker.Invalid {
+		t.Error(o)
+	}
+}
+
 // testRequests returns the nodes that have performed a test request of o, and the time from the first such request
 // to the last final operation.
 func (o outcome) testRequests() (nodes []string, took time.Duration) {

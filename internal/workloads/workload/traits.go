@@ -39,6 +39,8 @@ type Traits struct {
 	// OpenEnded means that its checker needs no read after the last write. If the run's model allows no stale reads,
 	// that checker therefore also judges the requests of the recovery probe.
 	OpenEnded bool
+	// OpenEndedIfStale means that it does so under weaker models too, since no anomaly of these rests on a final read.
+	OpenEndedIfStale bool
 	// Files says how a history file of the workload is checked.
 	Files Files
 

@@ -38,14 +38,14 @@ var workloads = map[string]Traits{
 
 	// Transactions over several keys.
 	"list-append": {
-		Immediate: true, OpenEnded: true, shows: allSymptoms, access: txnAccess, adapt: adaptToLists,
+		Immediate: true, OpenEnded: true, OpenEndedIfStale: true, shows: allSymptoms, access: txnAccess, adapt: adaptToLists,
 		defects: isolationDefects, footprint: txnFootprint,
 		checkerOf: listChecker, FreshKeys: true, Cost: Cost{800, 500},
 		Files: Files{Checker: "list-append", Model: "strict-serializable", Guesses: "list-append",
 			Weaker: itsModel + ", or --option each-list=true for the workload append"},
 	},
 	"rw-register": {
-		Immediate: true, OpenEnded: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
+		Immediate: true, OpenEnded: true, OpenEndedIfStale: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
 		defects: isolationDefects, footprint: registerFootprint,
 		checkerOf: rwRegisterChecker, FreshKeys: true, Cost: Cost{900, 350},
 		Files: Files{Checker: "rw-register", Model: "strict-serializable", Guesses: "rw-register long-fork", Second: true, Weaker: itsModel},
