@@ -192,7 +192,7 @@ func (v vaults) wantValid(t *testing.T, c vaultCase) {
 func TestContainerVault(t *testing.T) {
 	flags := scheduled(t, isolate, killOne, powerOne,
 		`"reset","targets":["n2"],"params":{"probability":0.02}`,
-		`"maintenance","targets":["n1"],"params":{"f":"drain","undo":"undrain"}`,
+		`"maintenance","targets":["n1"],"params":{"f":"compact"}`,
 		`"clock","targets":["n1"],"params":{"shape":"jump","offset":"-30s"}`,
 		`"disk","targets":["n3"],"params":{"shape":"fail-sync"}`,
 		`"membership","targets":["n2"]`,
