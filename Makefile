@@ -7,9 +7,9 @@ export CGO_ENABLED = 0
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
-# WITHOUT_DOCKER=yes leaves out the packages that containers-docker tests as a whole.
+# SKIP_DOCKER_PACKAGES=yes leaves out the packages that containers-docker tests as a whole.
 DOCKER_PACKAGES = ./docker ./docker/images
-PACKAGES = $(if $(filter yes,$(WITHOUT_DOCKER)),$(filter-out $(shell go list $(DOCKER_PACKAGES)),$(shell go list ./...)),./...)
+PACKAGES = $(if $(filter yes,$(SKIP_DOCKER_PACKAGES)),$(filter-out $(shell go list $(DOCKER_PACKAGES)),$(shell go list ./...)),./...)
 # The whole runs in containers that .ci/run performs: a built-in target, each family of faults, and a find.
 DAILY_RUNS = TestContainers$$|TestContainerVault$$|TestContainerUpgrade/compatible|TestContainerStranger/^no-sync$$
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))

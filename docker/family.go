@@ -18,9 +18,12 @@ type family interface {
 	capability(k nemesis.Kind, a abilities) Capability
 	// enact adjusts the containers after f was injected or cured. Since faults overlap, it must aim at the
 	// state that all faults of World.held require. After a cure, it waits until halted victims answer again.
+	// It acts on World.victims(f) and not on f.Targets, so that a test can sabotage the fault. A fault that ends
+	// processes calls World.settleVictims. World.Heal must undo any state that World.settle does not.
 	// It may add to e, the evidence of the injection or cure.
 	enact(ctx context.Context, f nemesis.Fault, inject bool, e *nemesis.Evidence) error
 	// observations returns the tests of whether f affects its victims or, if inForce is false, no longer does.
+	// World.atTargets makes one for each victim. A fault without a test is not verified.
 	observations(ctx context.Context, f nemesis.Fault, inForce bool) []observation
 }
 

@@ -111,7 +111,7 @@ func sources(t *testing.T, project fs.FS) (files []string) {
 		if err != nil {
 			return err
 		}
-		if entry.IsDir() && slices.Contains(notSources, entry.Name()) {
+		if entry.IsDir() && slices.Contains(notSources, entry.Name()) && file != "internal/runs" {
 			return fs.SkipDir
 		}
 		info, err := entry.Info()

@@ -97,7 +97,7 @@ type fault struct {
 	Checks                    []nemesis.Check
 	Error                     string
 	value                     json.RawMessage // of the injection
-	Colour                    int             // index of the colour for its kind, in page.css
+	Colour                    int             // index of the colour for its kind; see kindColour
 }
 
 // evidenceMax is the maximum number of observations shown for each fault.

@@ -172,7 +172,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26.x"
-      - run: sudo apt-get update -qq && sudo apt-get install -y debian-archive-keyring
+      - run: sudo apt-get update -qq && sudo apt-get install -y debian-archive-keyring docker-registry
       - run: make build
       # The engines cannot load modules from their containers, and Ubuntu restricts the user namespaces of rootless ones.
       - if: matrix.name == 'platforms'

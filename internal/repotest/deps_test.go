@@ -75,7 +75,7 @@ var bans = []struct {
 	{"run report " + root, "", "internal/runs/containers", "the library must not link Docker's client"},
 	{"internal/worlds", "", "docker system/compose targets/all", "run imports it, and must not link large modules"},
 	{"cli/internal", "", "cli/process cli/terminal", "it works for a command, and knows nothing of the terminal"},
-	{"cli", "cli/internal/clitest", "systems targets/all targets/raft targets/primary targets/total", "it is the command for whatever targets it is given"},
+	{"cli internal/hunts internal/results", "cli/internal/clitest", "systems targets/all targets/raft targets/primary targets/total", "it is the command for whatever targets it is given"},
 	{"cli", "", root, "the library is for users' tests"},
 	{root, "", "cli", "the library links no command"},
 	{"cmd", "", "docker run sim internal " + root, "it only passes the targets to cli"},

@@ -23,7 +23,7 @@ var rooms = []room{
 	{"judge", "checker", "Checkers find the anomalies in a history, and each kind of anomaly is declared here."},
 	{"faults", "generators nemesis", "Generators decide what clients do and when, and the scheduler does so for faults."},
 	{"workloads", "targets node/nodetest", "A workload pairs a generator with a checker, and a built-in target adds the nodes that serve it."},
-	{"worlds", "sim host docker system systems", "A world runs the nodes and applies the faults: the simulator, or containers with a real system and its clients."},
+	{"worlds", "sim host docker system/clienttest system/compose system/program systems", "A world runs the nodes and applies the faults: the simulator, or containers with a real system and its clients."},
 	{"runs", "run/. run/compare run/explore", "The main loop records the history of one seed in one world, and a table of rules makes the verdict."},
 	{"results", "report run/conduct", "A run is stored and explained, and a history file of any origin is recognized and checked."},
 	{"hunts", "run/hunt run/matrix", "A hunt chooses the settings of many runs, groups their failures into finds, and shrinks these."},

@@ -20,7 +20,7 @@ let recovery = null;
 let taken = [];
 
 /**
- * @param {string} name of a variable in page.css
+ * @param {string} name of a variable of the style sheet
  * @returns {string}
  */
 function colour(name) {

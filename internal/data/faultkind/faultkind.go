@@ -10,7 +10,7 @@ type Traits struct {
 	// Name is the kind, as it appears in flags, schedules and histories.
 	Name string
 
-	// Halts means that the fault takes its victims out of service.
+	// Halts means that the fault takes its victims out of service, and so counts against the node budget.
 	Halts bool
 	// Ends means that the victims' processes end, and restart at the cure.
 	Ends bool

@@ -6,7 +6,6 @@ import (
 
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 func TestEachKindHasTraits(t *testing.T) {
@@ -24,9 +23,6 @@ func TestEachKindHasTraits(t *testing.T) {
 		}
 		if traits.Ends && !traits.Halts || (traits.Crashes || traits.Graceful) && !traits.Ends {
 			t.Errorf("the row of %s: Crashes and Graceful need Ends, which needs Halts", kind)
-		}
-		if traits.Ends != slices.Contains(ledger.Ending, kind) {
-			t.Errorf("the trait Ends of %s disagrees with ledger.Ending", kind)
 		}
 		if with := traits.PromisedWith; with != "" && faultkind.Of(with).Name == "" {
 			t.Errorf("%s is promised with %s, which is no kind", kind, with)

@@ -30,6 +30,7 @@ type Checker struct {
 
 // A Guess describes the files that suit a checker. Such a file has the checker's first operation, no operation that
 // the checker lacks, and values of the declared forms. With the zero Guess, only the rules in checker/all can choose the checker.
+// These rules come first, so the operations must fit none of them: an insert must not be called add.
 type Guess struct {
 	Phrase       string   // what the operations are, such as "generated ids"
 	Alternatives []string // options that check other guarantees, as name=value

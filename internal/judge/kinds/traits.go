@@ -12,7 +12,7 @@ type Traits struct {
 	// Measure selects how package extent measures the whole damage. Explanations tell that damage in the measure's terms.
 	Measure Measure
 	// Overload says when late nodes can explain the anomaly. Only a kind in Declaration.Timely is ever excused.
-	// EndsWithLastOp derives the anomaly's duration from the condition.
+	// The condition also decides whether the anomaly is over with its last op: see EndsWithLastOp.
 	Overload Overload
 
 	// Secondary means that checkers tend to report a plainer kind beside it for the same defect. Explanations prefer that one.

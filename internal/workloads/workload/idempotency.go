@@ -59,7 +59,7 @@ func (e *evidence) localKeys() (bool, string) {
 // volatileKeys needs an outage of each node between a success and its repeat, since any node may keep the keys.
 func (e *evidence) volatileKeys() (bool, string) {
 	const advice = "--nemesis kill --aim all --budget all"
-	faults := e.verified(outages...)
+	faults := e.verifiedIf(faultkind.Restarts)
 	for repeat := range e.repeats(idempotent.AfterSuccess) {
 		stayedUp := func(node string) bool {
 			return !slices.ContainsFunc(faults, func(f fault) bool {

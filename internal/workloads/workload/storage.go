@@ -13,9 +13,6 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// outages are the kinds of faults that end a node's process.
-var outages = faultkind.Those(faultkind.Restarts[nemesis.Kind])
-
 // verifiedIf returns the verified faults of the kinds for which fits is true.
 func (e *evidence) verifiedIf(fits func(nemesis.Kind) bool) []fault {
 	return e.verified(faultkind.Those(fits)...)
@@ -47,7 +44,7 @@ func (e *evidence) restartAfter(faults []fault, advice string) (bool, string) {
 }
 
 func (e *evidence) memoryOnly() (bool, string) {
-	return e.lossOfAll(e.verified(outages...), "--nemesis kill --aim all --budget all")
+	return e.lossOfAll(e.verifiedIf(faultkind.Restarts), "--nemesis kill --aim all --budget all")
 }
 
 func (e *evidence) noSync() (bool, string) {
@@ -91,7 +88,7 @@ func (e *evidence) lossyFailover() (bool, string) {
 		return hitLeader && next >= 0 && !slices.Contains(f.spec.Targets, e.reigns[next].Node) && e.recentReadBack(f)
 	}
 	return e.bySymptom(lostWrites, "--nemesis kill --aim leader --interval 10s", func() bool {
-		return slices.ContainsFunc(e.verified(outages...), failedOver)
+		return slices.ContainsFunc(e.verifiedIf(faultkind.Restarts), failedOver)
 	})
 }
 
