@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // stale returns a checker that finds n anomalies at the ops from 0 on, and then calls more.
@@ -95,6 +96,7 @@ func TestCountedAnomaliesAreNotPermittedByGuess(t *testing.T) {
 }
 
 func TestAMillionAnomaliesTakeLittleMemory(t *testing.T) {
+	short.Skip(t, "a measurement")
 	const n = 1_000_000
 	var before, after runtime.MemStats
 	runtime.GC()

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // warningsOf parses flags for cmd, a command of a, and returns the warnings about them. ok is false if cmd refuses them.
@@ -41,6 +42,7 @@ func twoValues(f *pflag.Flag) (first, second string) {
 
 // Each flag of each command keeps both of two values, or warns of the first.
 func TestEveryRepeatedFlag(t *testing.T) {
+	short.Skip(t, "each flag of each command")
 	a, tried := testApp(nil), 0
 	for _, cmd := range visibleCommands(a) {
 		if err := cmd.ParseFlags(nil); err != nil { // it adds the flags of the root

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	systems "github.com/torture-harness/torture/systems/all"
 )
 
@@ -146,6 +147,7 @@ func TestLawStandstillIsNotVacuous(t *testing.T) {
 }
 
 func TestLawAccidentsDecideNothing(t *testing.T) {
+	short.Skip(t, "many variants of each history")
 	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
 		checkertest.Sample(t, 10, func(t *testing.T, r *rand.Rand) {
 			first := r.Uint64N(1 << 20)

@@ -56,6 +56,7 @@ func TestVacuousResultClaimsNoVerdict(t *testing.T) {
 
 // The workload's checker judges the requests of the aftermath, so they must continue the main phase.
 func TestEveryWorkloadGoesOnAfterAnOutage(t *testing.T) {
+	short.Skip(t, "runs of every workload")
 	for _, w := range anySystem().Workloads {
 		r := newApplicationRun(1, killDB)
 		r.Workload, r.Rate = w.Name, 100
@@ -143,6 +144,7 @@ func queueing(attempts int, queueMax time.Duration) design {
 }
 
 func TestApplicationThatDoesNotRecoverUnderLoad(t *testing.T) {
+	short.Skip(t, "many runs of an application")
 	const stuck, storm = "as with a breaker that stays open", "suggests a storm of retries"
 	writes := afterOutage(func(_ *applicationWorld, op histories.Op) bool { return !gen.ReadOnly(op) })
 	for seed := range uint64(3 * max(1, *rounds)) {

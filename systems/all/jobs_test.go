@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/internal/judge/extent"
 	"github.com/torture-harness/torture/internal/judge/symptom"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -151,6 +152,7 @@ func TestRecoveryTimeIsTheTimeoutOfRedelivery(t *testing.T) {
 }
 
 func TestJobsAreWatchedForRepeatsBeyondTheRecoveryTime(t *testing.T) {
+	short.Skip(t, "long runs")
 	const timeout = time.Minute
 	if o := finishing(jobsFault, time.Second/4, jobsLoad, jobsLoad+timeout*3/2).run(t, "exactly-once", timeout); !o.has("applied-twice") {
 		t.Errorf("a late repeat: %v", o)

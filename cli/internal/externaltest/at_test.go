@@ -114,6 +114,7 @@ func TestAtWithoutAnswers(t *testing.T) {
 
 // A client may reach the nodes by a way that torture does not have.
 func TestAtThroughATunnel(t *testing.T) {
+	short.Skip(t, "a run in real time")
 	d, gone := clitest.DepotAt(t, strangertest.DepotExecutable(t), ""), loopback(t)
 	gone.Close()
 	tunnel := `while read -r l; do printf '%s\n' "$l" | sed 's/` + gone.Addr().String() + `/` + d.Address + `/'; done | ` + d.Client

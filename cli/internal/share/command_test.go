@@ -74,6 +74,7 @@ func TestSecretsOfPrograms(t *testing.T) {
 
 // The copy is masked even if the file with the password is gone by then.
 func TestSharePasswordFile(t *testing.T) {
+	short.Skip(t, "a run in real time")
 	t.Parallel()
 	j, file := clitest.NightlyJob{Dir: t.TempDir()}, clitest.Write(t, "word", "MadeUp-content\n")
 	d := clitest.DepotAt(t, strangertest.DepotExecutable(t), "")
@@ -90,6 +91,7 @@ func TestSharePasswordFile(t *testing.T) {
 
 // Earlier revisions wrote passwords to all files of a run.
 func TestShareOlderRun(t *testing.T) {
+	short.Skip(t, "a run in real time")
 	t.Parallel()
 	j := clitest.NightlyJob{Dir: t.TempDir()}
 	d := clitest.DepotAt(t, strangertest.DepotExecutable(t), "dropped-adds")

@@ -304,7 +304,7 @@ func TestAgainstModel(t *testing.T) {
 	const lives = 4
 	dirs := 500
 	if testing.Short() {
-		dirs = 40
+		dirs = 10
 	}
 	earlier := []system.Writeback{withoutJournal(system.WritebackNone), withoutJournal(system.WritebackOrdered), withoutJournal(system.WritebackPages)}
 	for i, model := range slices.Concat(system.Writebacks, earlier) {
