@@ -8,10 +8,11 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/judge/probe"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/judge/refusal"
 	"github.com/torture-harness/torture/internal/workloads/canary"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -45,24 +46,31 @@ func (s realSystem) canaries() *canary.Phase {
 	return p
 }
 
-// checksCanaries reports whether the workload's checker judges the results of the canaries. If each key is
-// written only once, the canaries would write the same new keys as the last writes.
+// checksCanaries reports whether the workload's checker judges the results of the canaries. A permit may allow stale
+// reads, which that checker could take for a loss if no later read follows.
 func (tr *Trial) checksCanaries() bool {
-	t := tr.traits()
-	suitsModel := t.OpenEndedIfStale || slices.Contains(strictModels, tr.Manifest.Model)
-	sound := !tr.allowsLag() || tr.Workload.Builtin() && suitsModel && len(tr.Target.Permits) == 0
-	return tr.sendsLastWrites() && t.OpenEnded && sound && !slices.Contains(tr.params.Variants, variant.WriteOnce)
+	_, judges := tr.Workload.Checker(tr.params).(probe.Checker)
+	return judges && tr.Target.SendsLastWrites && len(tr.Target.Permits) == 0 && !tr.ownWorkload() && realsystem.JudgeOf(tr.System) == nil
 }
 
-// checkEarlyFirst returns the result of c for h. If h is already invalid before its canaries, it returns the result for that part.
-func checkEarlyFirst(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
+// checkGuarantees returns the result of the workload's checker c for h. If c does not judge the results of a
+// recovery probe in h, it lists them as unchecked.
+func (tr *Trial) checkGuarantees(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
+	if tr.System == nil {
+		return c.Check(ctx, h)
+	}
+	judging, judges := c.(probe.Checker)
+	if judges {
+		judging.Immediate = tr.traits().Immediate && !tr.allowsLag()
+		c = judging
+	}
 	r := c.Check(ctx, h)
-	if r.Verdict == checker.Valid {
+	if judges && catchup.FirstCanary(h) < h.Len() {
 		return r
 	}
-	if before, ok := catchup.BeforeCanaries(h); ok {
-		if early := c.Check(ctx, before); early.Verdict == checker.Invalid {
-			return early
+	for i := range h.Len() {
+		if h.Process(i) == histories.World && h.F(i) == recovery.CanaryRecord {
+			return probe.Skipped(r, "the checker of this run does not get them")
 		}
 	}
 	return r

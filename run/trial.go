@@ -276,7 +276,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	promises := checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		params := tr.params
 		params.Options.Flags = tr.Manifest.Judged(h)
-		return checkEarlyFirst(ctx, tr.Workload.Checker(params), h)
+		return tr.checkGuarantees(ctx, tr.Workload.Checker(params), h)
 	})
 	parts := append([]checker.Checker{promises}, tr.subject().health()...)
 	if services := tr.Target.Availability(tr.Cast); len(services.Services) > 0 {

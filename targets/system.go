@@ -80,7 +80,7 @@ type offer struct {
 // offered returns the workload of o as targets get it.
 func (o offer) offered() Workload {
 	o.workload.offeredAs = o.workload.Name
-	return o.workload.refusable(system.NotLeader)
+	return o.workload.judgingProbe().refusable(system.NotLeader)
 }
 
 // offers returns the workloads of OfSystem. The first is the default. readers is the number of

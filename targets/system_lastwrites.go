@@ -236,10 +236,14 @@ func onFirstKeys(write func(key string, n int) gen.Op) func(Params, []gen.Op) []
 	}
 }
 
+// probeKeys is the number of new keys that the last writes leave to the recovery probe, which continues the load.
+// It is a fraction of the distance between the first keys of two runs.
+const probeKeys = 200_000
+
 // onNewKeys returns a function for lastWrites.objects with which each attempt writes to a new key.
 func onNewKeys(write func(key, n int) gen.Op) func(Params, []gen.Op) []func(int) gen.Op {
 	return func(_ Params, reads []gen.Op) []func(int) gen.Op {
-		first := unusedKey(reads)
+		first := unusedKey(reads) + probeKeys
 		return slices.Repeat([]func(int) gen.Op{func(n int) gen.Op { return write(first+n, n) }}, objects)
 	}
 }

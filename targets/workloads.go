@@ -14,6 +14,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/judge/probe"
 	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/system"
 )
@@ -59,7 +60,7 @@ func Registers(perKey int) Workload {
 		return linearizable(p)
 	}
 	w.Clients = w.Checker
-	return w
+	return w.judgingProbe()
 }
 
 // CAS returns the workload cas: reads, writes and compare-and-set, with few values that
@@ -251,6 +252,13 @@ func (w Workload) ClientsChecker(p Params) checker.Checker {
 func (w Workload) judged(c func() checker.Checker) Workload {
 	w.Checker = func(Params) checker.Checker { return c() }
 	w.Clients = w.Checker
+	return w.judgingProbe()
+}
+
+// judgingProbe returns w with a checker that also judges the results of a real system's recovery probe.
+func (w Workload) judgingProbe() Workload {
+	plain := w.Checker
+	w.Checker = func(p Params) checker.Checker { return probe.Judging(plain(p)) }
 	return w
 }
 

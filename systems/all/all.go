@@ -4,6 +4,10 @@
 package all
 
 import (
+	"slices"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/judge/probe"
 	"github.com/torture-harness/torture/systems/etcd"
 	"github.com/torture-harness/torture/systems/postgres"
 	"github.com/torture-harness/torture/systems/redis"
@@ -19,6 +23,16 @@ func Systems() targets.Catalogue {
 	}
 	for i := range c {
 		c[i].Builtin, c[i].SendsLastWrites = true, true
+		c[i].Workloads = judgingProbe(c[i].Workloads)
 	}
 	return c
+}
+
+// judgingProbe returns a copy of workloads whose checkers also judge the results of the recovery probe.
+func judgingProbe(workloads []targets.Workload) []targets.Workload {
+	all := slices.Clone(workloads)
+	for i, w := range workloads {
+		all[i].Checker = func(p targets.Params) checker.Checker { return probe.Judging(w.Checker(p)) }
+	}
+	return all
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/jobs"
 	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/probe"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/targets"
 )
@@ -185,7 +186,9 @@ func withChores(t targets.Target) targets.Target {
 		}
 		return final
 	}
-	w.Checker = func(p targets.Params) checker.Checker { return judgingChores(choresChecker(), of.Checker(p)) }
+	w.Checker = func(p targets.Params) checker.Checker {
+		return probe.Judging(judgingChores(choresChecker(), of.Checker(p)))
+	}
 	w.Clients = w.Checker
 	return t
 }

@@ -316,7 +316,8 @@ func TestAccountsAreSmallAndFresh(t *testing.T) {
 	s := applicationSubject(1)
 	s.Rate, s.FirstKey = 300, 7000
 	o := s.run(t, behaviour{})
-	log, err := idempotent.LogOf(o.history)
+	read, _ := catchup.BeforeCanaries(o.history) // no read lists the effects of the recovery probe
+	log, err := idempotent.LogOf(read)
 	if err != nil || o.Verdict != checker.Valid || len(log.Accounts) < 10 {
 		t.Fatalf("%v, %d accounts: %v", o, len(log.Accounts), err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
@@ -89,7 +90,8 @@ func TestKeysAreWrittenOnceAndReadAtEveryNode(t *testing.T) {
 	o := s.run(t, behaviour{})
 	writes, readAt, readers := map[string]int{}, map[string][]string{}, map[histories.Process]bool{}
 	inFlight, mostInFlight := 0, 0
-	for _, op := range o.history.All() {
+	readBack, _ := catchup.BeforeCanaries(o.history) // no final read follows the recovery probe
+	for _, op := range readBack.All() {
 		switch key := string(op.Key); {
 		case op.F == "write" && op.Type == histories.Invoke:
 			writes[key]++

@@ -23,6 +23,8 @@ const (
 	// Canary is the field of a test request that belongs to the recovery probe. It is an operation of the ordinary load,
 	// so it may also be a read, and no read of the run follows it on purpose.
 	Canary = "canary"
+	// Reconnect is the field of a request that a new client performs, although its process stays the same.
+	Reconnect = "reconnect"
 )
 
 // Advice returns the end of the reason of the verdict Unknown if the last read that lacks something is provisional.

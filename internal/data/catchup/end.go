@@ -18,13 +18,19 @@ func EndsArriving(h histories.History) bool {
 	return last >= 0 && h.Ext(last, Arriving) != nil
 }
 
+// FirstCanary returns the first op of h for which IsCanary is true, or h.Len().
+func FirstCanary(h histories.History) (i int) {
+	for i < h.Len() && !IsCanary(h, i) {
+		i++
+	}
+	return i
+}
+
 // BeforeCanaries returns the part of h before the first test request of the recovery probe. ok is false if h has none.
 // The probe's writes blur the evidence of an earlier defect, so this part gives that defect its better name and measure.
+// The part has all final operations, even if h was cut short.
 func BeforeCanaries(h histories.History) (before histories.History, ok bool) {
-	end := 0
-	for end < h.Len() && !IsCanary(h, end) {
-		end++
-	}
+	end := FirstCanary(h)
 	if end == h.Len() {
 		return h, false
 	}
@@ -35,7 +41,7 @@ func BeforeCanaries(h histories.History) (before histories.History, ok bool) {
 			return h, false
 		}
 	}
-	return b.History().WithCompleteness(h.Completeness()), true
+	return b.History().WithCompleteness(histories.Complete), true
 }
 
 // Tests has the invocations of a history's test requests, in ascending order.

@@ -17,7 +17,9 @@ import (
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/judge/probe"
 	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 )
 
 // Guard is a checker that calls another one, and returns its verdict only if it has understood
@@ -88,6 +90,9 @@ func (g Guard) judge(ctx context.Context, h histories.History) *judgement {
 	j := &judgement{Guard: g, ctx: ctx, original: h}
 	c, err := g.Make(g.Choice)
 	w, known := workloadOf(g.Choice)
+	if ofWorkload := known || workload.Guessed(g.Choice.Checker) != nil; ofWorkload && !g.Foreign {
+		c = probe.Judging(c)
+	}
 	if g.Foreign || known && w.Is(meaning.JudgesRecords) && hasRecords(h) {
 		w, known = meaning.Set{}, false
 	}

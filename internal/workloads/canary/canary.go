@@ -3,7 +3,7 @@
 //
 // So the workload resumes after the final operations. Its requests are then called canaries. They
 // come last, so that they overwrite no evidence. The history has each as one record of the world,
-// which the checkers of the workload ignore. If a workload's checker needs no reads after the last write, the
+// which the checkers of the workload ignore. If the workload's checker is one of package probe, the
 // history also has each canary as a test request, and that checker judges its result.
 //
 // An application must also recover while its load goes on, before the final operations. [Phase.Prolong]
@@ -17,26 +17,23 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 )
 
-const (
-	// reconnectField marks the invocations for which Reconnects is true.
-	reconnectField = "reconnect"
-	// untilField marks the invocation of a recovery read. Its value is recovery.Request.Until.
-	untilField = "until"
-)
+// untilField marks the invocation of a recovery read. Its value is recovery.Request.Until.
+const untilField = "until"
 
 // Reconnects reports whether the invocation op needs a new client. A client that never reconnects
 // must not make its node look unrecovered.
-func Reconnects(op histories.Op) bool { return op.Ext[reconnectField] != nil }
+func Reconnects(op histories.Op) bool { return op.Ext[catchup.Reconnect] != nil }
 
 // RecoveryRead returns op as a recovery read. until is the end of the whole recovery time. If reconnect
 // is set, a new client performs the read.
 func RecoveryRead(op gen.Op, until histories.Time, reconnect bool) gen.Op {
 	op.Ext = map[string]json.RawMessage{untilField: histories.Encode(until)}
 	if reconnect {
-		return *marked(op, reconnectField)
+		return *marked(op, catchup.Reconnect)
 	}
 	return op
 }

@@ -199,7 +199,7 @@ func (g *probing) request(ctx gen.Context) (*gen.Op, *probing, histories.Time) {
 	case !p.begun:
 		op = marked(*op, histories.Aftermath)
 	case p.refused[op.Process] && ctx.Time >= p.reconnected[op.Process].Add(reconnectEvery):
-		op = marked(*op, reconnectField)
+		op = marked(*op, catchup.Reconnect)
 	}
 	return op, &next, 0
 }

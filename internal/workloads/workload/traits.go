@@ -36,11 +36,6 @@ type Traits struct {
 	CatchUpLimit func(Waits) time.Duration
 	// WatchesRecovery means that its CatchUp takes the place of the pause for recovery, and so sees when a backlog has drained.
 	WatchesRecovery bool
-	// OpenEnded means that its checker needs no read after the last write. If the run's model allows no stale reads,
-	// that checker therefore also judges the requests of the recovery probe.
-	OpenEnded bool
-	// OpenEndedIfStale means that it does so under weaker models too, since no anomaly of these rests on a final read.
-	OpenEndedIfStale bool
 	// Files says how a history file of the workload is checked.
 	Files Files
 
