@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 )
@@ -22,11 +23,6 @@ var SystemFaults = slices.DeleteFunc(slices.Clone(Misfortunes), faultkind.Skews)
 
 // EventualSet names the only workload of OfSystem that allows stale reads.
 const EventualSet = "eventual-set"
-
-// withoutLag names the workloads of OfSystem whose promises have NoLag. The workload watch is not among
-// them, since a correct system may answer its final reads from a replica that is still catching up.
-// The workload idempotency is, since it repeats its final reads for as long as they lag.
-var withoutLag = []string{"register", "cas", "set", "append", "list-append", "rw-register", "idempotency"}
 
 // OfSystem returns the target for a system of which only the declaration is known, such as that
 // of a compose file. The user states its guarantee by the choice of a workload.
@@ -53,7 +49,7 @@ func OfSystem(s system.System) Target {
 			w.ClientsPerNode = max(2, (w.ClientsPerNode*serving+len(s.Nodes)-1)/len(s.Nodes))
 		}
 		t.Workloads = append(t.Workloads, o.offered())
-		noLag := slices.Contains(withoutLag, o.workload.Name)
+		noLag := workload.Of("", o.workload.Name).NoLag
 		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults, NoLag: noLag, offeredFor: o.workload.Name})
 	}
 	return t

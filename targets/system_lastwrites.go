@@ -33,12 +33,14 @@ type lastWrites struct {
 type revision struct {
 	f     string
 	value func(written json.RawMessage, n int) json.RawMessage // nil: it has no argument
+	// refused means that a correct system fails the request. Its client may do so with any error, so it is not repeated.
+	refused bool
 }
 
 // requests returns a request for each acknowledged write, at the node of that write.
 func (r revision) requests(writes []testCall) (all []testRequest) {
 	for _, write := range writes {
-		all = append(all, testRequest{node: write.done.Node, object: string(write.asked.Key), op: func(n int) gen.Op {
+		all = append(all, testRequest{node: write.done.Node, object: string(write.asked.Key), mayFail: r.refused, op: func(n int) gen.Op {
 			op := gen.Op{F: r.f, Key: write.asked.Key}
 			if r.value != nil {
 				op.Value = r.value(write.asked.Value, n)

@@ -33,8 +33,9 @@ type testRequest struct {
 	op     func(n int) gen.Op
 	node   string // the first choice
 	object string // names what it changes; a node that refuses an object gets no further request for it
-	// until, unless it is 0, marks a request whose failure is a possible answer. Such a request is not repeated after
-	// a failure, and is not sent after that time.
+	// mayFail marks a request whose failure is a possible answer, so it is not repeated after one.
+	mayFail bool
+	// until, unless it is 0, is the time after which the request is not sent. It implies mayFail.
 	until histories.Time
 }
 
@@ -150,7 +151,7 @@ func (s testSender) after(events []gen.Op) (_ testSender, failed bool) {
 			s.accepts[at], s.streaks[node], s.last = true, streak{}, node
 		case refused(c.done):
 			s.accepts[at], s.streaks[node], again = false, streak{}, append(again, r)
-		case r.until == 0:
+		case r.until == 0 && !r.mayFail:
 			s.streaks[node], again, failed = s.streaks[node].with(c), append(again, r), true
 		}
 	}

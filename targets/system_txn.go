@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/system"
 )
@@ -176,7 +177,7 @@ func pointingToLists(c checker.Checker) checker.Checker {
 }
 
 // enoughCommits returns c, but a valid history is vacuous if too few writing transactions have
-// committed. Reads alone would satisfy the checker stats.
+// committed before the recovery probe. Reads alone would satisfy the checker stats.
 func enoughCommits(c checker.Checker) checker.Checker {
 	return amend(c, func(r *checker.Result, h histories.History) {
 		if r.Verdict != checker.Valid {
@@ -184,7 +185,7 @@ func enoughCommits(c checker.Checker) checker.Checker {
 		}
 		tried, committed := 0, 0
 		for s := range h.Spans() {
-			if gen.ReadOnly(h.At(s.Begin)) {
+			if gen.ReadOnly(h.At(s.Begin)) || catchup.IsCanary(h, s.Begin) {
 				continue
 			}
 			if tried++; s.Outcome == histories.OK {

@@ -90,13 +90,13 @@ func linearizableRegisters(name, doc string, menu Menu, ops func(Params) gen.Gen
 
 var (
 	lastRegisterWrites = lastWrites{objects: onFirstKeys(storing("write")), overwrites: true, revisions: []revision{
-		{casRequest.F, func(_ json.RawMessage, n int) json.RawMessage { // it must be refused
+		{f: casRequest.F, refused: true, value: func(_ json.RawMessage, n int) json.RawMessage {
 			return histories.Encode([]json.RawMessage{testValue(n), testValue(n)})
 		}},
-		{casRequest.F, func(written json.RawMessage, n int) json.RawMessage {
+		{f: casRequest.F, value: func(written json.RawMessage, n int) json.RawMessage {
 			return histories.Encode([]json.RawMessage{written, testValue(n)})
 		}},
-		{deleteRegisterRequest.F, nil},
+		{f: deleteRegisterRequest.F},
 	}}
 	// lastAppends continues the first lists and the latest ones. If a list has lost its end, it then has two versions.
 	lastAppends = lastWrites{objects: func(p Params, reads []gen.Op) []func(int) gen.Op {

@@ -140,6 +140,25 @@ func TestRecoveryProbeKeepsTheSymptomOfAnEarlierDefect(t *testing.T) {
 	}
 }
 
+func TestCompareAndSetThatMustFailIsNotRepeatedAfterAnyError(t *testing.T) {
+	mustFail := func(op histories.Op) bool {
+		_, test := catchup.TestNumber(op)
+		return test && op.F == "cas" && bytes.Equal(as[[2]raw](op.Value)[0], as[[2]raw](op.Value)[1])
+	}
+	attempts := func(b behaviour) (n int) {
+		o := subjectOf(anySystem(), "cas", "", 1).run(t, b)
+		for i, op := range o.history.All() {
+			if op.Type == histories.Invoke && catchup.AtRest(o.history, i) && mustFail(op) {
+				n++
+			}
+		}
+		return n
+	}
+	if got, want := attempts(behaviour{answer: answering(histories.Fail, "no match", mustFail)}), attempts(behaviour{}); got != want || want == 0 {
+		t.Errorf("%d attempts, and %d if the client answers mismatch", got, want)
+	}
+}
+
 // wrongInProbe returns a store for s that serves the requests of the recovery probe with wrong, and all others correctly.
 func (s subject) wrongInProbe(wrong service) behaviour {
 	finalsBegan := false

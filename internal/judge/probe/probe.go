@@ -9,7 +9,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
@@ -104,19 +103,28 @@ func gaveUp(r checker.Result) bool {
 }
 
 // asLoad returns h as a history that was cut short, in which the probe's requests are ordinary operations.
-// A process begins a new session whenever the probe replaces its client.
+// A process begins a new session whenever the probe replaces its client. The checkers of transactions take each
+// process for one session, so its later transactions get a new process.
 func asLoad(h histories.History) (histories.History, error) {
 	var b histories.Builder
 	b.Grow(h.Len())
-	sessions := map[histories.Process]string{}
+	sessions, last := map[histories.Process]histories.Process{}, histories.Process(0)
+	for i := range h.Len() {
+		if p := h.Process(i); p.Client() {
+			last = max(last, p)
+		}
+	}
 	for i, op := range h.All() {
 		if catchup.IsCanary(h, i) {
 			op.Final, op.Ext = false, maps.Clone(op.Ext)
 			if op.Ext[catchup.Reconnect] != nil {
-				sessions[op.Process] = "of op " + strconv.Itoa(i)
+				last++
+				sessions[op.Process] = last
 			}
-			if session := sessions[op.Process]; session != "" && op.Ext[catchup.Canary] != nil {
-				op.Ext["session"] = histories.Encode(session)
+			if session, renewed := sessions[op.Process]; renewed && op.F == "txn" {
+				op.Process = session
+			} else if renewed && op.Ext[catchup.Canary] != nil {
+				op.Ext["session"] = histories.Encode("new " + session.String())
 			}
 			delete(op.Ext, catchup.Test)
 			delete(op.Ext, catchup.Canary)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
+	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/catchup"
 )
@@ -40,6 +41,17 @@ func TestNewClientBeginsANewSession(t *testing.T) {
 	for want, first := range map[checker.Verdict]histories.Op{checker.Invalid: stale, checker.Valid: catchup.With(stale, catchup.Reconnect, true)} {
 		r := c.Check(t.Context(), historyOf(t, call("write", "1"), call("read", "1"), final(call("read", "1")), first, stale))
 		if r.Verdict != want || !slices.Contains(r.Checked, Results) {
+			t.Errorf("got %+v, want %s", r, want)
+		}
+	}
+}
+
+func TestNewClientBeginsANewSessionOfTransactions(t *testing.T) {
+	c := Judging(txn.ListAppend(txn.Options{Model: "strong-session-serializable"}))
+	stale := catchup.AsCanary(final(call("txn", `[["r",1,[]]]`)))
+	for want, first := range map[checker.Verdict]histories.Op{checker.Invalid: stale, checker.Valid: catchup.With(stale, catchup.Reconnect, true)} {
+		r := c.Check(t.Context(), historyOf(t, call("txn", `[["append",1,5]]`), final(call("txn", `[["r",1,[5]]]`)), first, stale))
+		if r.Verdict != want {
 			t.Errorf("got %+v, want %s", r, want)
 		}
 	}
