@@ -117,7 +117,7 @@ func asLoad(h histories.History) (histories.History, error) {
 	for i, op := range h.All() {
 		if catchup.IsCanary(h, i) {
 			op.Final, op.Ext = false, maps.Clone(op.Ext)
-			if op.Ext[catchup.Reconnect] != nil {
+			if op.Type == histories.Invoke && op.Ext[catchup.Reconnect] != nil {
 				last++
 				sessions[op.Process] = last
 			}

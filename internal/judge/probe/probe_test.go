@@ -18,7 +18,7 @@ func historyOf(t *testing.T, calls ...histories.Op) histories.History {
 	for i, op := range calls {
 		op.Index, op.Type, op.Node, op.Key = 2*i, histories.Invoke, "n1", json.RawMessage(`"k0"`)
 		done := op
-		done.Index, done.Type, done.Ext = 2*i+1, histories.OK, nil
+		done.Index, done.Type = 2*i+1, histories.OK // a client returns the further fields of its request
 		for _, op := range []histories.Op{op, done} {
 			if err := b.Add(op); err != nil {
 				t.Fatal(err)
