@@ -85,15 +85,24 @@ type sweep struct {
 type logLoad struct {
 	completions int
 	ends        map[int]int64 // by key: the greatest acknowledged offset
+	// inDoubt has the sends of each test request with an unknown outcome, by each of its messages.
+	inDoubt map[string][]logStep
 }
 
 // after returns l after more events of the load.
 func (l logLoad) after(events []gen.Op) logLoad {
-	next := logLoad{l.completions, map[int]int64{}}
+	next := logLoad{l.completions, map[int]int64{}, map[string][]logStep{}}
 	maps.Copy(next.ends, l.ends)
+	maps.Copy(next.inDoubt, l.inDoubt)
 	for _, ev := range events {
 		if ev.Type != histories.Invoke {
 			next.completions++
+		}
+		if ev.Type == histories.Info && ev.Final {
+			sends := logSteps(ev.Value)
+			for _, send := range sends {
+				next.inDoubt[string(send.rest)] = sends
+			}
 		}
 		if ev.Type != histories.OK || ev.F == "poll" {
 			continue
@@ -112,6 +121,7 @@ func sweepIn(load logLoad, finals []gen.Op) sweep {
 	s := sweep{ends: map[int]int64{}, closed: map[int]bool{}, next: map[nodeKey]int64{}, refuses: map[nodeKey]bool{}, answeredSend: map[string]bool{}}
 	maps.Copy(s.ends, load.ends)
 	sending := false // the final sends have begun
+	inDoubt := maps.Clone(load.inDoubt)
 	for _, op := range finals {
 		if !sending {
 			s.advanced, sending = op.Time, op.F != "poll"
@@ -134,11 +144,24 @@ func sweepIn(load logLoad, finals []gen.Op) sweep {
 				}
 				if some && last >= s.next[at] {
 					s.next[at], s.advanced = last+1, op.Time
+					s.reopen(step, inDoubt)
 				}
 			}
 		}
 	}
 	return s
+}
+
+// reopen makes the other logs of a transaction in doubt need a further final message, if the poll shows one of its
+// messages. The transaction may have committed after their final messages, and would then look torn.
+func (s sweep) reopen(poll logStep, inDoubt map[string][]logStep) {
+	poll.eachRecord(func(_, message []byte) {
+		for _, send := range inDoubt[string(message)] {
+			if delete(inDoubt, string(send.rest)); send.key != poll.key {
+				s.closed[send.key] = false
+			}
+		}
+	})
 }
 
 // pending reports whether a node has yet to poll a key to its end. A node that refuses the key is

@@ -1,0 +1,28 @@
+package targets
+
+import (
+	"encoding/json"
+	"testing"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+)
+
+func TestLateCommitReopensItsOtherLogOnce(t *testing.T) {
+	done := func(outcome histories.Type, f, value string) gen.Op {
+		return gen.Op{Type: outcome, F: f, Node: "n1", Final: true, Value: json.RawMessage(value)}
+	}
+	load := logLoad{}.after([]gen.Op{done(histories.Info, "txn", `[["send",1,"a"],["send",2,"b"]]`)})
+	finals := []gen.Op{
+		done(histories.OK, "txn", `[["send",1,[0,"end of 1"]]]`),
+		done(histories.OK, "txn", `[["send",2,[1,"end of 2"]]]`),
+		done(histories.OK, "poll", `[["poll",2,[[0,"b"],[1,"end of 2"]]]]`),
+		done(histories.OK, "txn", `[["send",1,[2,"new end of 1"]]]`),
+		done(histories.OK, "poll", `[["poll",1,[[0,"end of 1"],[1,"a"],[2,"new end of 1"]]]]`),
+	}
+	for n, want := range map[int]bool{2: true, 3: false, 5: true} {
+		if s := sweepIn(load, finals[:n]); s.closed[1] != want || !s.closed[2] {
+			t.Errorf("after %d operations, the closed logs are %v", n, s.closed)
+		}
+	}
+}
