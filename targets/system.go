@@ -11,7 +11,6 @@ import (
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/workloads/registers"
-	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 )
@@ -49,8 +48,7 @@ func OfSystem(s system.System) Target {
 			w.ClientsPerNode = max(2, (w.ClientsPerNode*serving+len(s.Nodes)-1)/len(s.Nodes))
 		}
 		t.Workloads = append(t.Workloads, o.offered())
-		noLag := workload.Of("", o.workload.Name).NoLag
-		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults, NoLag: noLag, offeredFor: o.workload.Name})
+		t.Promises = append(t.Promises, Promise{Workload: o.workload.Name, Guarantee: o.guarantee, Under: t.Faults, NoLag: o.workload.noLag, offeredFor: o.workload.Name})
 	}
 	return t
 }
@@ -111,16 +109,23 @@ func objectOffers(readers int) []offer {
 	appends.Doc += "; each list is judged by itself, unlike in list-append"
 	all := []offer{
 		// Each value of a register is written once, so a long history of it is cheap to judge.
-		{Registers(0).withReaders(readers).lagging(rereads{}, registers.OfSessions), "linearizable per key"},
-		{CAS(perKey).withReaders(readers), "linearizable per key"},
-		{Set(reads), "every read has all acknowledged elements"},
+		{Registers(0).withReaders(readers).lagging(rereads{}, registers.OfSessions).withoutLag(), "linearizable per key"},
+		{CAS(perKey).withReaders(readers).withoutLag(), "linearizable per key"},
+		{Set(reads).withoutLag(), "every read has all acknowledged elements"},
 		{eventual, "no acknowledged element is lost"},
-		{appends, "linearizable per list"},
+		{appends.withoutLag(), "linearizable per list"},
 	}
 	for i, o := range all {
 		all[i].workload = o.workload.fromFirstKey()
 	}
 	return all
+}
+
+// withoutLag returns w with a promise that has NoLag. That suits a workload whose final reads must be right as soon as
+// nodes answer, or that repeats them while they lag. It does not suit watch: a replica that still catches up may answer the last watches.
+func (w Workload) withoutLag() Workload {
+	w.noLag = true
+	return w
 }
 
 // withReaders returns the workload of registers w, in which the first n clients only read, if as

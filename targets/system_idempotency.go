@@ -17,7 +17,7 @@ import (
 // applicationOffers returns the workloads of services that are built on stores.
 func applicationOffers() []offer {
 	return []offer{
-		{idempotentRequests(), "a request takes effect once, however often it is sent with its key"},
+		{idempotentRequests().withoutLag(), "a request takes effect once, however often it is sent with its key"},
 		{backgroundJobs(), "every acknowledged job finishes, and no refused one"},
 	}
 }

@@ -38,8 +38,8 @@ var registerTxnRequest = system.Request{
 // transactionOffers returns the workloads whose operations span several keys.
 func transactionOffers() []offer {
 	return []offer{
-		{listAppend(), "--model over all lists (default strict-serializable)"},
-		{rwRegister(), "--model over all registers (default strict-serializable), as far as reads show the order of writes"},
+		{listAppend().withoutLag(), "--model over all lists (default strict-serializable)"},
+		{rwRegister().withoutLag(), "--model over all registers (default strict-serializable), as far as reads show the order of writes"},
 		{bank(), "the balances of every read add up to 0"},
 		{longFork(), "--model over all registers (default prefix: all reads see the writes in one order)"},
 	}

@@ -247,6 +247,7 @@ type Workload struct {
 	ClientsPerNode int
 
 	offeredAs string // the name under which OfSystem or SystemWorkload has returned it
+	noLag     bool   // see withoutLag
 }
 
 // Builtin reports whether w comes from OfSystem or SystemWorkload, and still has its name.

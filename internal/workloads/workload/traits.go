@@ -16,10 +16,6 @@ type Traits struct {
 	Immediate bool
 	// Stale means that the default guarantee allows stale reads, so that replicas may lag.
 	Stale bool
-	// NoLag means that its final reads must be right as soon as nodes answer, or that it repeats them while they lag.
-	// The recovery may then end early: see targets.Promise.NoLag. A correct system may answer the last watches from a
-	// replica that is still catching up, so the workload watch lacks this trait.
-	NoLag bool
 	// Registers means that its operations read and write registers, in any proportion. None of its
 	// models needs the replicas to converge.
 	Registers bool

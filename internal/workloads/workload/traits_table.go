@@ -11,16 +11,16 @@ const (
 // own, the key is TARGET/WORKLOAD.
 var workloads = map[string]Traits{
 	"register": {
-		Immediate: true, NoLag: true, Registers: true, shows: allSymptoms, access: objectAccess, adapt: adaptToSessions,
+		Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess, adapt: adaptToSessions,
 		checkerOf: registerChecker, ManyClients: true,
 		Files: Files{Guesses: "register", Weaker: itsModel},
 	},
 	"cas": {
-		Immediate: true, NoLag: true, Registers: true, shows: allSymptoms, access: objectAccess,
+		Immediate: true, Registers: true, shows: allSymptoms, access: objectAccess,
 		Files: Files{Checker: "linearizable model=cas-register", Guesses: "register cas-register", Second: true},
 	},
 	"set": {
-		Immediate: true, NoLag: true, shows: allSymptoms, access: objectAccess, oneKey: true,
+		Immediate: true, shows: allSymptoms, access: objectAccess, oneKey: true,
 		Cost: Cost{1600, 900}, ManyClients: true,
 		Files: Files{Checker: "set-full linearizable=true", Guesses: "set set-full", Second: true},
 	},
@@ -31,21 +31,21 @@ var workloads = map[string]Traits{
 		Files: Files{Checker: "set-full settles=true", Guesses: "set set-full", Stricter: "--option linearizable=true for the workload set"},
 	},
 	"append": {
-		Immediate: true, NoLag: true, shows: allSymptoms, access: txnAccess, adapt: adaptToEachList,
+		Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToEachList,
 		checkerOf: listChecker, FreshKeys: true, Cost: Cost{1300, 550},
 		Files: Files{Checker: "list-append each-list=true", Guesses: "list-append", Second: true},
 	},
 
 	// Transactions over several keys.
 	"list-append": {
-		Immediate: true, NoLag: true, shows: allSymptoms, access: txnAccess, adapt: adaptToLists,
+		Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToLists,
 		defects: isolationDefects, footprint: txnFootprint,
 		checkerOf: listChecker, FreshKeys: true, Cost: Cost{800, 500},
 		Files: Files{Checker: "list-append", Model: "strict-serializable", Guesses: "list-append",
 			Weaker: itsModel + ", or --option each-list=true for the workload append"},
 	},
 	"rw-register": {
-		Immediate: true, NoLag: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
+		Immediate: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
 		defects: isolationDefects, footprint: registerFootprint,
 		checkerOf: rwRegisterChecker, FreshKeys: true, Cost: Cost{900, 350},
 		Files: Files{Checker: "rw-register", Model: "strict-serializable", Guesses: "rw-register long-fork", Second: true, Weaker: itsModel},
@@ -106,7 +106,7 @@ var workloads = map[string]Traits{
 
 	// Applications. Their reads may lag until the end.
 	"idempotency": {
-		NoLag: true, shows: loneWrites | lostWrites, access: accountAccess,
+		shows: loneWrites | lostWrites, access: accountAccess,
 		defects:     []Defect{IgnoredKeys, RacingKeys, LocalKeys, VolatileKeys, KeyApart, DualWrite, BlindRedelivery},
 		beyond:      "idempotency keys that expire too soon, stay locked forever, or are reused for another request (no workload tests these)",
 		Application: true, Cost: Cost{850, 450}, ManyClients: true,
