@@ -1,0 +1,115 @@
+package tracer
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	watchInterval = 200 * time.Millisecond
+	computeLimit  = 4 * time.Second // of a thread's processor time without a stop
+	restlessLimit = 5 * time.Second // of a thread's processor time without a wait
+	asleepLimit   = 10              // looks in a row that find a thread asleep in one call
+)
+
+// progress is what the watchdog last saw of a thread.
+type progress struct {
+	steps, waits    uint64
+	stepped, rested time.Duration // its processor time when these numbers last changed
+	asleep          int
+}
+
+// A stall is a thread that the watchdog has killed.
+type stall struct {
+	thread   *thread
+	call     string // the number of the system call in which it was blocked, if it was
+	restless bool   // whether it made calls but never waited
+}
+
+// watch ends a thread that keeps the scheduler waiting. It runs until Close.
+func (p *Process) watch() {
+	ticker := time.NewTicker(watchInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-p.unwatch:
+			return
+		case <-ticker.C:
+		}
+		if t := p.running.Load(); t != nil {
+			p.inspect(t)
+		}
+	}
+}
+
+func (p *Process) inspect(t *thread) {
+	task := fmt.Sprintf("/proc/%d/task/%d/", t.group.pid, t.tid)
+	stat, _ := os.ReadFile(task + "stat")
+	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+	if len(fields) < 13 {
+		return
+	}
+	user, _ := strconv.Atoi(fields[11])
+	system, _ := strconv.Atoi(fields[12])
+	state, used, seen := fields[0], time.Duration(user+system)*10*time.Millisecond, &t.seen
+	if steps := t.steps.Load(); steps != seen.steps {
+		seen.steps, seen.stepped, seen.asleep = steps, used, 0
+	}
+	if waits := t.waits.Load(); waits != seen.waits {
+		seen.waits, seen.rested = waits, used
+	}
+	if seen.asleep++; state != "S" {
+		seen.asleep = 0
+	}
+	s := &stall{thread: t}
+	switch {
+	case state == "Z" && t.tid == t.group.pid: // killed from outside; the scheduler learns of it only after the other threads
+		reapFollowers(t.tid)
+		return
+	case seen.asleep >= asleepLimit:
+		call, _ := os.ReadFile(task + "syscall")
+		s.call, _, _ = strings.Cut(string(call)+"? ", " ")
+	case used-seen.stepped >= computeLimit:
+	case used-seen.rested >= restlessLimit && used-seen.stepped < time.Second:
+		s.restless = true
+	default:
+		return
+	}
+	if p.stuck.CompareAndSwap(nil, s) {
+		_ = unix.Tgkill(t.group.pid, t.tid, unix.SIGKILL) // it may have ended just now
+	}
+}
+
+// explain turns a stall into the program's error.
+func (p *Process) explain(s *stall) {
+	// In real time, another thread or a timer could end what looks like a loop here.
+	canRun := func(u *thread) bool {
+		w := u.wait
+		return u != s.thread && (w == nil || w.deadline.set || w.happened() || p.awaitsInput(u))
+	}
+	switch {
+	case s.call != "":
+		p.unsupported("it blocks in a system call that is not emulated (number %s)", s.call)
+	case s.restless:
+		p.fail(&Loop{fmt.Sprintf("computed for %d s without waiting for anything", restlessLimit/time.Second)})
+	case slices.ContainsFunc(p.all, canRun), slices.ContainsFunc(p.timers, func(m *timer) bool { return m.next.set }):
+		p.unsupported("a thread computed for %d s without a system call, and may be waiting for another thread", computeLimit/time.Second)
+	default:
+		p.fail(&Loop{fmt.Sprintf("computed for %d s without a system call", computeLimit/time.Second)})
+	}
+}
+
+// awaitsInput reports whether t waits for stdin, by itself or through an epoll.
+func (p *Process) awaitsInput(t *thread) bool {
+	return slices.ContainsFunc(t.wait.fds, func(fd unix.PollFd) bool {
+		var s unix.Stat_t
+		members, _ := os.ReadFile(fmt.Sprintf("/proc/self/fdinfo/%d", fd.Fd))
+		return unix.Fstat(int(fd.Fd), &s) == nil && s.Ino == p.stdin.inode || strings.Contains(string(members), fmt.Sprintf(" ino:%x ", p.stdin.inode))
+	})
+}
