@@ -111,12 +111,14 @@ func exitOf(status unix.WaitStatus) *Exit {
 }
 
 // measure notes the processor time of a process that may be about to end.
-func (g *group) measure() {
+func (g *group) measure() { g.used = max(g.used, processorTime(g.pid)) }
+
+// processorTime returns the time that all threads of a process have used, or 0 if it is gone.
+func processorTime(pid int) time.Duration {
 	const scheduled = 2 // as in clock_getcpuclockid(3)
 	var ts unix.Timespec
-	if unix.ClockGettime(int32(^g.pid<<3|scheduled), &ts) == nil {
-		g.used = time.Duration(ts.Nano())
-	}
+	_ = unix.ClockGettime(int32(^pid<<3|scheduled), &ts)
+	return time.Duration(ts.Nano())
 }
 
 // killAll kills and reaps each process. The keeper comes last, since it cannot end before the others.

@@ -60,6 +60,8 @@ func (end *pipe) open(write bool) (theirs int, err error) {
 	}
 	if end.fd, theirs = fds[0], fds[1]; write {
 		end.fd, theirs = theirs, end.fd
+	} else { // it stays empty, and the pipes of a user share a limited space
+		_, _ = unix.FcntlInt(uintptr(theirs), unix.F_SETPIPE_SZ, 4096)
 	}
 	var s unix.Stat_t
 	if err := errors.Join(unix.Fstat(end.fd, &s), unix.SetNonblock(end.fd, true)); err != nil {

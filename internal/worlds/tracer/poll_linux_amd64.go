@@ -90,6 +90,10 @@ func (p *Process) poll(t *thread) {
 			}
 		}
 		c.fds = append(c.fds, entry)
+		if events := list[8*i+6:][:2]; le.Uint16(events) != 0 { // even a call that is interrupted clears them
+			clear(events)
+			t.write(t.arg[0]+8*uint64(i)+6, events)
+		}
 	}
 	c.finish = func(bool) {
 		ready := int64(0)

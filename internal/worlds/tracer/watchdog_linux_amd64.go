@@ -28,8 +28,9 @@ type progress struct {
 // A stall is a thread that the watchdog has killed.
 type stall struct {
 	thread   *thread
-	call     string // the number of the system call in which it was blocked, if it was
-	restless bool   // whether it made calls but never waited
+	used     time.Duration // the processor time of its process
+	call     string        // the number of the system call in which it was blocked, if it was
+	restless bool          // whether it made calls but never waited
 }
 
 // watch ends a thread that keeps the scheduler waiting. It runs until Close.
@@ -67,7 +68,7 @@ func (p *Process) inspect(t *thread) {
 	if seen.asleep++; state != "S" {
 		seen.asleep = 0
 	}
-	s := &stall{thread: t}
+	s := &stall{thread: t, used: processorTime(t.group.pid)}
 	switch {
 	case state == "Z" && t.tid == t.group.pid: // killed from outside; the scheduler learns of it only after the other threads
 		reapFollowers(t.tid)
@@ -88,6 +89,7 @@ func (p *Process) inspect(t *thread) {
 
 // explain turns a stall into the program's error.
 func (p *Process) explain(s *stall) {
+	s.thread.group.used = s.used
 	// In real time, another thread or a timer could end what looks like a loop here.
 	canRun := func(u *thread) bool {
 		w := u.wait
