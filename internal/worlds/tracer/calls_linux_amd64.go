@@ -71,6 +71,7 @@ func init() {
 		unix.SYS_IO_SETUP: "io_setup", unix.SYS_TIMER_GETOVERRUN: "timer_getoverrun", unix.SYS_USERFAULTFD: "userfaultfd",
 		unix.SYS_ADJTIMEX: "adjtimex", unix.SYS_CLOCK_ADJTIME: "clock_adjtime", unix.SYS_CLOCK_SETTIME: "clock_settime",
 		unix.SYS_SETTIMEOFDAY: "settimeofday", unix.SYS_PERF_EVENT_OPEN: "perf_event_open", unix.SYS_PTRACE: "ptrace",
+		unix.SYS_SCHED_SETAFFINITY: "sched_setaffinity",
 	} {
 		on(func(p *Process, _ *thread) { p.unsupported("it uses the system call %s", name) }, call)
 	}

@@ -25,6 +25,12 @@ type moment struct {
 	at   time.Duration
 }
 
+// late returns the moment at which a sleep until m ends.
+func (m moment) late() moment {
+	m.at += timerSlack
+	return m
+}
+
 // forever is the span of a call without a timeout.
 const forever time.Duration = -1
 
@@ -163,9 +169,7 @@ func (p *Process) sleep(t *thread) {
 		p.yield(t)
 		return
 	}
-	late := end
-	late.at += timerSlack
-	p.block(t, &wait{deadline: late, onTimeout: func() { t.answer(0) }, onSignal: func() {
+	p.block(t, &wait{deadline: end.late(), onTimeout: func() { t.answer(0) }, onSignal: func() {
 		t.putSpan(remainder, p.left(end), time.Nanosecond)
 		t.reject(unix.EINTR)
 	}})

@@ -14,6 +14,7 @@ import (
 type file struct {
 	fd    int // the tracer's copy, which is closed just before the original
 	kind  fileKind
+	stdin bool
 	sink  *[]byte // where the bytes of stdout or stderr go
 	timer *timer  // of a timerfd
 }
@@ -66,7 +67,8 @@ func (p *Process) classify(fd int) *file {
 			f.kind = random
 		}
 	case unix.S_IFIFO:
-		if f.kind = stream; s.Ino == p.stdout.inode {
+		f.kind, f.stdin = stream, s.Ino == p.stdin.inode && f.flags()&unix.O_ACCMODE == unix.O_RDONLY
+		if s.Ino == p.stdout.inode {
 			f.sink = &p.output
 		} else if s.Ino == p.stderr.inode {
 			f.sink = &p.log

@@ -57,7 +57,7 @@ func (p *Process) futex(t *thread) {
 		p.unsupported("it uses a lock with priority inheritance (futex operation %d)", op)
 	}
 	p.tick()
-	if t.answer(int64(woken)); woken > 0 {
+	if t.answer(int64(woken)); woken > 0 && p.order.IntN(switchOdds) == 0 {
 		p.hold(t, 0, nil)
 	}
 }
@@ -75,7 +75,7 @@ func (p *Process) waitFutex(t *thread, f futex, absolute, wall bool) {
 	w := &wait{futex: f}
 	if d != forever { // without a timeout, the kernel decides whether a signal restarts the call
 		if w.deadline = p.timeout(d); absolute {
-			w.deadline = moment{set: true, wall: wall, at: d + timerSlack}
+			w.deadline = moment{set: true, wall: wall, at: d}.late()
 		}
 		w.onTimeout = func() { t.reject(unix.ETIMEDOUT) }
 		w.onSignal = func() { t.reject(unix.EINTR) }

@@ -61,6 +61,7 @@ func thisThread() *host {
 
 // joinHost returns the host for a new Process: the caller's thread within Do, or else a shared one.
 func joinHost() *host {
+	quietStops()
 	hosts.Lock()
 	defer hosts.Unlock()
 	h := hosts.lent[unix.Gettid()]
@@ -75,6 +76,17 @@ func joinHost() *host {
 	h.users++
 	return h
 }
+
+// quietStops tells the kernel to send no SIGCHLD when a child stops, which would double the cost of a stop.
+// The signal for the end of a child still comes.
+var quietStops = sync.OnceFunc(func() {
+	const noChildStop = 1 // SA_NOCLDSTOP
+	var action struct{ handler, flags, restorer, mask uint64 }
+	if _, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGCHLD), 0, uintptr(unsafe.Pointer(&action)), 8, 0, 0); errno == 0 {
+		action.flags |= noChildStop
+		unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGCHLD), uintptr(unsafe.Pointer(&action)), 0, 8, 0, 0)
+	}
+})
 
 func serve(started chan<- *host) {
 	runtime.LockOSThread()

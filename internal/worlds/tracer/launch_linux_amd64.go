@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// noNamespace is set once a program has started only without a PID namespace.
-var noNamespace atomic.Bool
+// noCounterTrap is set once rdtsc has raised no signal.
+var noCounterTrap atomic.Bool
 
 // launch starts the program, and leaves it stopped before its first instruction.
 func (p *Process) launch(c Command) error {
@@ -31,16 +31,15 @@ func (p *Process) launch(c Command) error {
 		attr.Files = append(attr.Files, uintptr(theirs))
 	}
 	p.share()
-	if noNamespace.Load() || !p.spawnInNamespace(c, attr) {
+	if !p.spawnInNamespace(c, attr) {
 		if p.spawn(c, attr, &syscall.SysProcAttr{}); p.err != nil {
 			return p.err
 		}
-		noNamespace.Store(true)
 	}
 	t := p.all[0]
 	p.main = t.group
 	p.inject(t, unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1)
-	p.inject(t, unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_SIGSEGV)
+	p.trapCounter(t)
 	code, at := filter(), t.scratch()
 	t.put(at, uint64(len(code)), at+16)
 	t.put(at+16, code...)
@@ -50,6 +49,19 @@ func (p *Process) launch(c Command) error {
 	p.prepare(t)
 	p.file(t, 0) // a machine that refuses pidfd_getfd must say so at the start
 	return p.err
+}
+
+// trapCounter makes the instruction rdtsc raise SIGSEGV. Some hypervisors ignore that setting,
+// although it still slows each stop by a quarter, so each program tries it out until one sees that.
+func (p *Process) trapCounter(t *thread) {
+	if noCounterTrap.Load() {
+		return
+	}
+	p.inject(t, unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_SIGSEGV)
+	if _, stop := p.execute(t, []byte{0x0f, 0x31}, 0); stop == unix.SIGTRAP {
+		noCounterTrap.Store(true)
+		p.inject(t, unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_ENABLE)
+	}
 }
 
 // open makes a pipe, and returns the program's end.
@@ -131,49 +143,6 @@ func (t *thread) loadNewProgram() {
 	if t.load(); t.regs.Cs != codeSegment64 {
 		t.p.unsupported("it is no 64-bit program")
 	}
-}
-
-// scratch returns the address of 4 KiB of unused stack in a new program.
-func (t *thread) scratch() uint64 { return t.regs.Rsp - 8192 }
-
-// inject makes a system call in a thread that is about to run its first instruction, and returns the result.
-func (p *Process) inject(t *thread, nr uint64, args ...uint64) int64 {
-	if p.err != nil {
-		return -int64(unix.ESRCH)
-	}
-	start, text := t.regs, make([]byte, 3)
-	_, err := unix.PtracePeekText(t.tid, uintptr(start.Rip), text)
-	t.check(err)
-	patch := func(t *thread, text []byte) {
-		_, err := unix.PtracePokeText(t.tid, uintptr(start.Rip), text)
-		t.check(err)
-		t.changed = true
-	}
-	patch(t, []byte{0x0f, 0x05, 0xcc}) // syscall; int3
-	t.regs.Rax = nr
-	t.setArgs(args)
-	var signal unix.Signal
-	for p.err == nil {
-		status, alive := p.resume(t, unix.PTRACE_CONT)
-		if !alive {
-			p.fail(exitOf(status))
-		} else if event := status.TrapCause(); event == unix.PTRACE_EVENT_FORK {
-			child := p.adopt(t.newcomer(), nil)
-			child.regs = start
-			patch(child, text)
-		} else if event == 0 {
-			break
-		} else if event < 0 {
-			signal = status.StopSignal()
-		}
-	}
-	t.load()
-	result := int64(t.regs.Rax)
-	t.regs = start
-	if patch(t, text); signal != 0 { // it belongs to the program, so it must come again
-		t.check(unix.Tgkill(t.group.pid, t.tid, signal))
-	}
-	return result
 }
 
 // prepare gives a new program the tracer's vDSO and seeded bytes, through the auxiliary vector on its stack.

@@ -34,6 +34,7 @@ type Process struct {
 
 	stdin, stdout, stderr pipe
 	input, output, log    []byte // not yet handed on
+	unread                bool   // whether the pipe of stdin may hold bytes
 	logTo                 io.Writer
 
 	running atomic.Pointer[thread] // for the watchdog
@@ -78,7 +79,7 @@ func (p *Process) Advance(now, wall time.Duration, input []byte) (output []byte,
 		return nil, 0, p.err
 	}
 	p.skipTo(now + p.phase)
-	p.epoch, p.until = wall-now, now+lead
+	p.epoch, p.until = max(wall, 0)-now, now+lead
 	p.input = append(p.input, input...)
 	p.host.do(func() { again = p.schedule() })
 	if len(p.log) > 0 && p.logTo != nil {

@@ -11,6 +11,8 @@ const (
 	lead       = 400 * time.Microsecond // by which the program's clock may run ahead of the caller's
 	timerSlack = 50 * time.Microsecond  // by which a sleep ends late, as in Linux
 
+	switchOdds = 6 // one write or futex wake in so many lets other threads run first
+
 	// One write in holdOdds holds its thread for up to holdMax.
 	// Holds take at most one part in holdShare of the time, after a first holdBurst.
 	holdOdds  = 3
@@ -23,6 +25,7 @@ const (
 // Without a function for the event, the kernel executes the call, which no longer blocks.
 type wait struct {
 	fds      []unix.PollFd // the tracer's copies
+	stdin    bool          // whether fds is stdin alone
 	futex    futex
 	child    bool   // the end of any process
 	vfork    *group // the end or the execve of that process
@@ -53,7 +56,7 @@ func (p *Process) schedule() time.Duration {
 		p.ready = p.ready[:0]
 		for _, t := range p.all {
 			w := t.wait
-			if w == nil || w.happened() || p.reached(w.deadline) {
+			if w == nil || p.happened(w) || p.reached(w.deadline) {
 				p.ready = append(p.ready, t)
 			} else {
 				next, idle = p.earlier(next, w.deadline), idle && !w.held
@@ -80,7 +83,14 @@ func (p *Process) schedule() time.Duration {
 }
 
 // happened reports whether an event has ended the wait. A file can cease to be ready while other threads run.
-func (w *wait) happened() bool { return w.due || poll(w.fds) > 0 }
+func (p *Process) happened(w *wait) bool {
+	if !w.stdin {
+		return w.due || poll(w.fds) > 0
+	}
+	w.fds[0].Revents = 0
+	p.unread = p.unread && poll(w.fds) > 0 // most of the time, this saves the system call
+	return p.unread
+}
 
 // wake lets t's system call go on after an event or its deadline. The thread may then wait again.
 func (t *thread) wake() {
@@ -203,18 +213,18 @@ func (p *Process) hold(t *thread, d time.Duration, then func()) {
 	t.wait = &wait{held: true, deadline: p.after(d), onTimeout: then}
 }
 
-// preempt lets other threads run before then, now and then for some milliseconds. That brings out races.
+// preempt calls then. By seed, other threads run first, now and then for some milliseconds. That brings out races.
 func (p *Process) preempt(t *thread, then func()) {
-	if len(p.all) == 1 {
-		then()
-		return
-	}
-	var d time.Duration
-	if t.group.threads > 1 && p.heldUntil <= p.now && p.order.IntN(holdOdds) == 0 {
-		d = time.Duration(p.order.Int64N(int64(holdMax)))
+	switch {
+	case t.group.threads > 1 && p.heldUntil <= p.now && p.order.IntN(holdOdds) == 0:
+		d := time.Duration(p.order.Int64N(int64(holdMax)))
 		p.heldUntil = max(p.heldUntil, p.now-holdShare*holdBurst) + holdShare*d
+		p.hold(t, d, then)
+	case len(p.all) > 1 && p.order.IntN(switchOdds) == 0:
+		p.hold(t, 0, then)
+	default:
+		then()
 	}
-	p.hold(t, d, then)
 }
 
 // tick charges for a system call. Calls take ever longer in a program that never waits, so that its time passes.

@@ -56,7 +56,7 @@ func (p *Process) signalled() *thread {
 			t.wait = nil
 			return t
 		case s.pending&^s.blocked&^s.ignored == 0, w != nil && w.vfork != nil && !w.due:
-		case w == nil || w.happened() || w.held && w.mask == nil:
+		case w == nil || p.happened(w) || w.held && w.mask == nil:
 			t.wake()
 			return t
 		default:

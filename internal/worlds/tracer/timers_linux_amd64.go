@@ -29,7 +29,7 @@ func (p *Process) fireTimers() (next time.Duration) {
 			}
 			m.fire(uint64(n))
 		}
-		next = p.earlier(next, m.next)
+		next = p.earlier(next, m.next.late())
 	}
 	return next
 }

@@ -8,6 +8,7 @@
 //
 // These sources of chance remain:
 //   - the instructions rdrand and rdseed, which std::random_device of C++ uses;
+//   - the instruction rdtsc, under a hypervisor that cannot trap it;
 //   - files, with their times and their order in a directory, and most of /proc and /sys;
 //   - process ids, where the kernel refuses a PID namespace;
 //   - addresses, where the kernel refuses to turn off their randomization.

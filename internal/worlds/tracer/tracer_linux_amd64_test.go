@@ -9,11 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -202,6 +204,22 @@ func TestSeedChoosesProcessID(t *testing.T) {
 	s.want(t, "1006\n", success)
 }
 
+func TestTimeStampCounter(t *testing.T) {
+	s := start(t, 1, script(t, `
+import ctypes, mmap
+page = mmap.mmap(-1, 4096, prot=7)
+time.sleep(10)
+for instruction in "0f31", "0f01f9":
+    page.seek(0)
+    page.write(bytes.fromhex(instruction + "48c1e220 4809d0 c3"))  # return rdx<<32 | rax
+    print(ctypes.CFUNCTYPE(ctypes.c_long)(ctypes.addressof(ctypes.c_int.from_buffer(page)))() // 10**9)`))
+	if noCounterTrap.Load() {
+		t.Skip("this machine ignores PR_SET_TSC")
+	}
+	s.play("", time.Minute)
+	s.want(t, "10\n10\n", success)
+}
+
 func TestUnlockedIncrementLosesUpdates(t *testing.T) {
 	for name, args := range map[string][]string{"go": goNode(t, "race"), "python": python(t, "testdata/node.py", "race")} {
 		for _, gap := range []time.Duration{0, time.Millisecond} {
@@ -298,8 +316,60 @@ func TestErrors(t *testing.T) {
 	}
 }
 
+// forbid makes a system call fail on this goroutine's thread, as in a container, and ends that thread with the goroutine.
+// With flags, it fails only if its first argument has one of them.
+func forbid(t *testing.T, call, flags uint32) {
+	runtime.LockOSThread()
+	code := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_ABS},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: call, Jf: 3},
+		{Code: unix.BPF_LD | unix.BPF_ABS, K: 16},
+		{Code: unix.BPF_JMP | unix.BPF_JSET, K: flags, Jf: uint8(min(flags, 1))},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+	}
+	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)
+	program := &unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]}
+	if _, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, 0, uintptr(unsafe.Pointer(program))); errno != 0 {
+		t.Skipf("seccomp is refused: %v", errno)
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	args := goNode(t, "echo")
+	start(t, 1, args).Close()
+	for name, call := range map[string]uint32{
+		"ptrace": unix.SYS_PTRACE, "seccomp": unix.SYS_SECCOMP, "pidfd_getfd": unix.SYS_PIDFD_GETFD, "process_vm_readv": unix.SYS_PROCESS_VM_READV,
+	} {
+		t.Run(name, func(t *testing.T) {
+			forbid(t, call, 0)
+			Do(func() {
+				_, err := Start(Command{Path: args[0], Args: args})
+				if e, ok := errors.AsType[*Unsupported](err); !ok || !strings.Contains(e.Why, "refuses "+name) {
+					t.Errorf("got %v", err)
+				}
+			})
+		})
+	}
+	for name, call := range map[string]uint32{"shmat": unix.SYS_SHMAT, "personality": unix.SYS_PERSONALITY} {
+		t.Run("works without "+name, func(t *testing.T) {
+			forbid(t, call, 0)
+			Do(func() {
+				s := start(t, 1, args)
+				s.play("a\n", time.Second)
+				if s.want(t, "a\n", nil); !strings.HasPrefix(s.log.String(), "2023/11/1") {
+					t.Errorf("the log has the real time: %s", &s.log)
+				}
+			})
+		})
+	}
+}
+
 // family starts a program with a thread and a daemon, and returns the ids of its processes.
-func family(t *testing.T) (*session, []int) {
+func family(t *testing.T, mode string) (*session, []int) {
+	if mode == "plain" {
+		forbid(t, unix.SYS_CLONE, unix.CLONE_NEWPID)
+	}
 	s := start(t, 1, script(t, `
 import threading
 if os.fork() == 0:
@@ -325,39 +395,40 @@ func TestCloseLeavesNothing(t *testing.T) {
 		persona, _ := os.ReadFile("/proc/thread-self/personality")
 		return fmt.Sprintf("%d files, %d segments, %d cores, personality %s", len(fds), bytes.Count(maps, []byte("SYSV")), thisThread().allowed.Count(), persona)
 	}
-	defer noNamespace.Store(noNamespace.Load())
-	for _, without := range []bool{false, true} {
-		noNamespace.Store(without)
-		Do(func() {
-			before := state()
-			s, pids := family(t)
-			if group, _ := unix.Getpgid(pids[0]); group == unix.Getpgrp() {
-				t.Error("the terminal's signals reach the program")
-			}
-			s.Close()
-			s.Close()
-			for _, pid := range pids {
-				if alive(pid) {
-					t.Errorf("process %d is alive", pid)
+	for _, mode := range []string{"namespace", "plain"} {
+		t.Run(mode, func(t *testing.T) {
+			Do(func() {
+				before := state()
+				s, pids := family(t, mode)
+				if group, _ := unix.Getpgid(pids[0]); group == unix.Getpgrp() {
+					t.Error("the terminal's signals reach the program")
 				}
-			}
-			if _, err := unix.Wait4(-1, nil, unix.WNOHANG|unix.WALL, nil); err != unix.ECHILD {
-				t.Errorf("a child is left: %v", err)
-			}
-			if after := state(); after != before {
-				t.Errorf("before: %s; after: %s", before, after)
-			}
+				s.Close()
+				s.Close()
+				for _, pid := range pids {
+					if alive(pid) {
+						t.Errorf("process %d is alive", pid)
+					}
+				}
+				if _, err := unix.Wait4(-1, nil, unix.WNOHANG|unix.WALL, nil); err != unix.ECHILD {
+					t.Errorf("a child is left: %v", err)
+				}
+				if after := state(); after != before {
+					t.Errorf("before: %s; after: %s", before, after)
+				}
+			})
 		})
 	}
 }
 
 func TestProgramsDieWithTheTracer(t *testing.T) {
 	if mode := os.Getenv("TRACER_VICTIM"); mode != "" {
-		noNamespace.Store(mode == "plain")
-		_, pids := family(t)
-		os.RemoveAll(built)
-		fmt.Println(strings.Trim(fmt.Sprint(pids), "[]"))
-		time.Sleep(time.Hour)
+		Do(func() {
+			_, pids := family(t, mode)
+			os.RemoveAll(built)
+			fmt.Println(strings.Trim(fmt.Sprint(pids), "[]"))
+			time.Sleep(time.Hour)
+		})
 	}
 	start(t, 1, script(t, "")).Close()
 	for _, mode := range []string{"namespace", "plain"} {
@@ -407,28 +478,37 @@ func TestManyProgramsAndGoroutines(t *testing.T) {
 	}
 }
 
-// BenchmarkEcho measures a round trip of one line, with one line every 10 ms. The programs also log each line.
+// BenchmarkEcho measures a round trip of one line. Each program gets a line every 10 ms, and also logs it.
+// The processor time of the programs includes their starts.
 func BenchmarkEcho(b *testing.B) {
-	for _, c := range []struct {
-		name string
-		args []string
-	}{{"go", goNode(b, "echo")}, {"python", python(b, "testdata/node.py", "echo")}} {
-		echo := func(b *testing.B) {
-			s := start(b, 1, c.args)
+	echo := func(b *testing.B, programs int, args []string) {
+		var all []*session
+		stops, lines, used := 0, 0, time.Duration(0)
+		for seed := range programs {
+			s := start(b, uint64(seed), args)
 			s.play("", time.Second)
-			before := s.stops
-			for b.Loop() {
-				s.play("hello\n", 10*time.Millisecond)
-			}
+			all, stops = append(all, s), stops-s.stops
+		}
+		before := processorTime(os.Getpid())
+		for i := 0; b.Loop(); i++ {
+			all[i%programs].play("hello\n", 10*time.Millisecond)
+		}
+		b.ReportMetric(float64(processorTime(os.Getpid())-before)/float64(b.N), "tracer-ns/op")
+		for _, s := range all {
 			s.play("", time.Second)
 			s.Close()
-			s.want(b, strings.Repeat("hello\n", b.N), nil)
-			b.ReportMetric(float64(s.stops-before)/float64(b.N), "stops/op")
-			b.ReportMetric(float64(s.ProcessorTime())/float64(b.N), "program-ns/op")
+			stops, lines, used = stops+s.stops, lines+strings.Count(s.out.String(), "hello\n"), used+s.ProcessorTime()
 		}
-		b.Run(c.name, func(b *testing.B) { Do(func() { echo(b) }) })
-		b.Run(c.name+"-without-Do", echo)
+		if lines != b.N {
+			b.Fatalf("%d of %d lines came back", lines, b.N)
+		}
+		b.ReportMetric(float64(used)/float64(b.N), "program-ns/op")
+		b.ReportMetric(float64(stops)/float64(b.N), "stops/op")
 	}
+	b.Run("go", func(b *testing.B) { Do(func() { echo(b, 1, goNode(b, "echo")) }) })
+	b.Run("go-25", func(b *testing.B) { Do(func() { echo(b, 25, goNode(b, "echo")) }) })
+	b.Run("go-without-Do", func(b *testing.B) { echo(b, 1, goNode(b, "echo")) })
+	b.Run("python", func(b *testing.B) { Do(func() { echo(b, 1, python(b, "testdata/node.py", "echo")) }) })
 }
 
 func BenchmarkStart(b *testing.B) {

@@ -51,7 +51,7 @@ func (t *thread) gather(b []byte, regions []region, skip uint64) (_ []byte, more
 func (p *Process) feed() {
 	if len(p.input) > 0 {
 		n, _ := unix.Write(p.stdin.fd, p.input) // a full pipe takes the rest later
-		p.input = p.input[max(n, 0):]
+		p.input, p.unread = p.input[max(n, 0):], true
 	}
 }
 
@@ -91,14 +91,15 @@ func (p *Process) read(t *thread) {
 		p.readAt(t)
 		return
 	}
-	fds := []unix.PollFd{{Fd: int32(f.fd), Events: unix.POLLIN}}
-	if p.feed(); poll(fds) > 0 {
+	w := &wait{fds: []unix.PollFd{{Fd: int32(f.fd), Events: unix.POLLIN}}, stdin: f.stdin}
+	if p.feed(); p.happened(w) {
 		p.tick()
-	} else if p.blocks(t, f, unix.O_WRONLY, unix.SO_RCVTIMEO) {
-		p.block(t, &wait{fds: fds})
-	} else {
-		p.block(t, &wait{fds: fds, held: true, deadline: p.after(p.spin(t))})
+		return
 	}
+	if !p.blocks(t, f, unix.O_WRONLY, unix.SO_RCVTIMEO) {
+		w.held, w.deadline = true, p.after(p.spin(t))
+	}
+	p.block(t, w)
 }
 
 // readAt handles the calls that read, as far as they read random bytes.

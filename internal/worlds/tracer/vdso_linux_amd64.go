@@ -12,7 +12,7 @@ import (
 // The tracer replaces the kernel's vDSO by two shared pages, so that a look at the clock needs no stop.
 // The first page is a shared library with clock_gettime. The second holds the clock.
 const (
-	vdsoAddress = 0x7ffff8100000 // between the libraries and the stack
+	vdsoAddress = 0x7e9000000000 // far below the libraries, in a range that sanitizers leave to the program
 	shmExec     = 0x8000
 
 	nowAt   = 4096
@@ -63,7 +63,7 @@ var gettime = [...]byte{
 	0xb8, 0xf3, 0, 0, 0, // mov eax, the set of the clocks 0, 1 and 4 to 7
 	0x0f, 0xa3, 0xf8, // bt eax, edi
 	0x73, 61, // jnc slow
-	0x48, 0xb9, 0x00, 0x10, 0x10, 0xf8, 0xff, 0x7f, 0, 0, // mov rcx, vdsoAddress+nowAt
+	0x48, 0xb9, 0x00, 0x10, 0x00, 0x00, 0x90, 0x7e, 0, 0, // mov rcx, vdsoAddress+nowAt
 	0x48, 0x8b, 0x01, // mov rax, now
 	0x48, 0x05, 0xe8, 0x03, 0, 0, // add rax, 1000
 	0x48, 0x3b, 0x41, 0x10, // cmp rax, until

@@ -93,7 +93,7 @@ func (p *Process) explain(s *stall) {
 	// In real time, another thread or a timer could end what looks like a loop here.
 	canRun := func(u *thread) bool {
 		w := u.wait
-		return u != s.thread && (w == nil || w.deadline.set || w.happened() || p.awaitsInput(u))
+		return u != s.thread && (w == nil || w.deadline.set || p.happened(w) || p.awaitsInput(u))
 	}
 	switch {
 	case s.call != "":

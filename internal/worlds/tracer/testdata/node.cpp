@@ -3,7 +3,6 @@
 #include <iostream>
 #include <random>
 #include <thread>
-#include <x86intrin.h>
 
 int main() {
   std::mutex mutex;
@@ -13,7 +12,7 @@ int main() {
     std::thread([&, line] {
       std::unique_lock<std::mutex> lock(mutex);
       never.wait_for(lock, std::chrono::microseconds(device() % 5000));
-      std::cout << line << ' ' << std::chrono::system_clock::now().time_since_epoch().count() << ' ' << __rdtsc() << ' '
+      std::cout << line << ' ' << std::chrono::system_clock::now().time_since_epoch().count() << ' '
                 << device() << ' ' << &lock << std::endl;
     }).detach();
   }
