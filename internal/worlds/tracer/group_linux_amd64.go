@@ -17,12 +17,16 @@ type group struct {
 	threads int
 	files   map[int32]*file
 	used    time.Duration // processor time when it was last measured
+
+	shares bool     // whether it has the shared pages
+	writes int      // to stdout and stderr
+	sites  []uint64 // the places that were tried for a shortcut
 }
 
 // adopt waits for the first stop of a new thread. It is the first of a new process unless it belongs to g.
 func (p *Process) adopt(tid int, g *group) *thread {
 	if g == nil || unix.Tgkill(g.pid, tid, 0) != nil {
-		g = &group{pid: tid, files: map[int32]*file{}}
+		g = &group{pid: tid, files: map[int32]*file{}, shares: g != nil && g.shares}
 		p.groups = append(p.groups, g)
 	}
 	t := &thread{p: p, tid: tid, group: g}
@@ -166,7 +170,7 @@ func reapThread(tid int) {
 func (p *Process) executed(t *thread) {
 	g := t.group
 	p.all = slices.DeleteFunc(p.all, func(u *thread) bool { return u.group == g && u != t })
-	g.threads, p.signals = 1, true
+	g.threads, g.writes, g.sites, p.signals = 1, 0, nil, true
 	if t.tid != g.pid { // the watchdog may still read t
 		t = &thread{p: p, tid: g.pid, group: g}
 		p.all[slices.IndexFunc(p.all, func(u *thread) bool { return u.group == g })] = t
@@ -214,7 +218,7 @@ func (p *Process) waitChild(t *thread) {
 		const restartSys = 512 // the kernel turns it into EINTR, or restarts the call
 		p.block(t, &wait{
 			child:    true,
-			onReady:  func() { t.regs.Rip, t.regs.Rax = t.regs.Rip-2, t.call }, // back to the instruction syscall
+			onReady:  t.repeat,
 			onSignal: func() { t.regs.Rax = ^uint64(restartSys - 1) },
 		})
 	}

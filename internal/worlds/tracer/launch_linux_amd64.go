@@ -148,7 +148,7 @@ func (t *thread) loadNewProgram() {
 // prepare gives a new program the tracer's vDSO and seeded bytes, through the auxiliary vector on its stack.
 func (p *Process) prepare(t *thread) {
 	const atIgnore, atRandom, atVDSO = 1, 25, 33
-	mapped := p.page != nil && p.inject(t, unix.SYS_SHMAT, uint64(p.segment), vdsoAddress, shmExec) == vdsoAddress
+	t.group.shares = p.page != nil && p.inject(t, unix.SYS_SHMAT, uint64(p.segment), vdsoAddress, shmExec) == vdsoAddress
 	at := t.regs.Rsp + 8*(t.word(t.regs.Rsp)+2) // behind argc and argv
 	for t.word(at) != 0 {                       // the environment
 		at += 8
@@ -157,7 +157,7 @@ func (p *Process) prepare(t *thread) {
 		switch key := t.word(at); {
 		case key == atRandom:
 			t.put(t.word(at+8), p.chance.Uint64(), p.chance.Uint64())
-		case key == atVDSO && mapped:
+		case key == atVDSO && t.group.shares:
 			t.put(at+8, vdsoAddress)
 		case key == atVDSO: // without a vDSO, each look at the clock is a system call
 			t.put(at, atIgnore)

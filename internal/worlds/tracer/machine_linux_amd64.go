@@ -116,7 +116,6 @@ func (p *Process) fill(t *thread, regions []region) {
 // readCounter emulates the instructions rdtsc and rdtscp, which raise SIGSEGV in the program.
 // It reports whether t has stopped at one. The counter runs at 1 GHz.
 func (p *Process) readCounter(t *thread) bool {
-	t.load()
 	switch code := t.read(t.regs.Rip, 3); {
 	case bytes.HasPrefix(code, []byte{0x0f, 0x31}):
 		t.regs.Rip += 2

@@ -29,6 +29,7 @@ type Process struct {
 	chance *rand.ChaCha8 // gives the program's random bytes
 	clock
 	busy      int           // calls since all threads last waited
+	credit    int           // writes before the next one at which a thread is preempted
 	heldUntil time.Duration // the time at which the holds so far are paid for
 	signals   bool          // whether a signal may be pending
 
@@ -60,6 +61,7 @@ func Start(c Command) (*Process, error) {
 		logTo: c.Stderr, unwatch: make(chan struct{}), heldUntil: -time.Hour,
 	}
 	p.phase = time.Duration(p.order.Int64N(int64(10 * time.Microsecond)))
+	p.drawCredit()
 	if p.host.do(func() { p.fail(p.launch(c)) }); p.err != nil {
 		p.Close()
 		return nil, p.err

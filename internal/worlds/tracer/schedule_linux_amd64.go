@@ -11,7 +11,7 @@ const (
 	lead       = 400 * time.Microsecond // by which the program's clock may run ahead of the caller's
 	timerSlack = 50 * time.Microsecond  // by which a sleep ends late, as in Linux
 
-	switchOdds = 6 // one write or futex wake in so many lets other threads run first
+	switchOdds = 8 // one write or futex wake in so many lets other threads run first
 
 	// One write in holdOdds holds its thread for up to holdMax.
 	// Holds take at most one part in holdShare of the time, after a first holdBurst.
@@ -155,6 +155,7 @@ func (p *Process) resume(t *thread, request int) (status unix.WaitStatus, alive 
 		t.group.measure()
 	}
 	p.publish()
+	p.openJournal(t)
 	p.stops++
 	t.steps.Add(1)
 	p.running.Store(t)
@@ -169,6 +170,7 @@ func (p *Process) resume(t *thread, request int) (status unix.WaitStatus, alive 
 	}
 	p.running.Store(nil)
 	p.collect()
+	p.readJournal(t)
 	if s := p.stuck.Load(); s != nil {
 		p.explain(s)
 	}
@@ -216,14 +218,30 @@ func (p *Process) hold(t *thread, d time.Duration, then func()) {
 // preempt calls then. By seed, other threads run first, now and then for some milliseconds. That brings out races.
 func (p *Process) preempt(t *thread, then func()) {
 	switch {
-	case t.group.threads > 1 && p.heldUntil <= p.now && p.order.IntN(holdOdds) == 0:
-		d := time.Duration(p.order.Int64N(int64(holdMax)))
-		p.heldUntil = max(p.heldUntil, p.now-holdShare*holdBurst) + holdShare*d
-		p.hold(t, d, then)
-	case len(p.all) > 1 && p.order.IntN(switchOdds) == 0:
-		p.hold(t, 0, then)
-	default:
+	case len(p.all) == 1:
 		then()
+	case p.credit > 0:
+		p.credit--
+		then()
+	default:
+		var d time.Duration
+		if t.group.threads > 1 && p.heldUntil <= p.now {
+			d = time.Duration(p.order.Int64N(int64(holdMax)))
+			p.heldUntil = max(p.heldUntil, p.now-holdShare*holdBurst) + holdShare*d
+		}
+		p.drawCredit()
+		p.hold(t, d, then)
+	}
+}
+
+// drawCredit chooses how many writes pass before the next preemption. Those writes need no stop.
+func (p *Process) drawCredit() {
+	odds := switchOdds
+	if p.heldUntil <= p.now {
+		odds = holdOdds
+	}
+	for p.credit = 0; p.credit < mostCredit && p.order.IntN(odds) != 0; {
+		p.credit++
 	}
 }
 

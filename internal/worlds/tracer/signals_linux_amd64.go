@@ -72,8 +72,10 @@ func (p *Process) signalled() *thread {
 
 // receive handles a signal that t is about to take.
 func (p *Process) receive(t *thread, signal unix.Signal) {
-	if signal == unix.SIGSEGV && p.readCounter(t) {
-		return
+	if signal == unix.SIGSEGV {
+		if t.load(); p.readCounter(t) || p.leaveShortcut(t) {
+			return
+		}
 	}
 	s := t.signalState()
 	t.signal, t.ending = signal, bit(signal)&(s.caught|s.ignored) == 0

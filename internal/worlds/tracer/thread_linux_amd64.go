@@ -79,6 +79,9 @@ func (t *thread) answer(result int64) {
 
 func (t *thread) reject(errno unix.Errno) { t.answer(-int64(errno)) }
 
+// repeat makes t's system call again after an attempt. It goes back to the instruction syscall.
+func (t *thread) repeat() { t.regs.Rip, t.regs.Rax = t.regs.Rip-2, t.call }
+
 // move copies between b and the program's memory. It notes a bad address in t.fault.
 func (t *thread) move(call uintptr, at uint64, b []byte) {
 	if len(b) == 0 {

@@ -118,7 +118,7 @@ func (s *session) want(t testing.TB, out string, err error) {
 var success = &Exit{"exited with status 0"}
 
 func TestCallsAnswerAsTheKernelDoes(t *testing.T) {
-	for _, part := range []string{"clocks", "futexes", "polls", "transfers", "signals", "children", "timers", "machine"} {
+	for _, part := range []string{"clocks", "futexes", "polls", "transfers", "prints", "signals", "children", "timers", "machine"} {
 		t.Run(part, func(t *testing.T) {
 			args := python(t, "testdata/calls.py", part)
 			s := start(t, 1, args)
@@ -240,6 +240,23 @@ func TestUnlockedIncrementLosesUpdates(t *testing.T) {
 			if lost < seeds/10 || lost == seeds {
 				t.Errorf("%s, %v apart: want a tenth of the seeds or more, but not all", name, gap)
 			}
+		}
+	}
+}
+
+func TestShortWritesNeedNoStop(t *testing.T) {
+	for name, args := range map[string][]string{"go": goNode(t, "count"), "python": script(t, "input()\nfor i in range(1000): os.write(1, b'%d\\n' % i)\ninput()")} {
+		s := start(t, 1, args)
+		s.play("", time.Second)
+		before := s.stops
+		s.play("a\n", time.Second)
+		var want strings.Builder
+		for i := range 1000 {
+			fmt.Fprintln(&want, i)
+		}
+		s.want(t, want.String(), nil)
+		if t.Logf("%s: %d stops", name, s.stops-before); name == "go" && s.stops-before > 500 { // Python's C library may have other code
+			t.Error("want fewer than 500 stops for 1000 writes")
 		}
 	}
 }

@@ -111,7 +111,7 @@ func (p *Process) readAt(t *thread) {
 
 // write handles the calls that write to a file or a socket.
 func (p *Process) write(t *thread) {
-	if f := p.file(t, t.arg[0]); f == nil || f.kind == plain || f.kind == random {
+	if f := p.file(t, t.arg[0]); f == nil || f.kind == plain || f.kind == random || f.sink != nil && p.addShortcut(t) {
 		return
 	}
 	p.tick()

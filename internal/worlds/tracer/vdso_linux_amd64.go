@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The tracer replaces the kernel's vDSO by two shared pages, so that a look at the clock needs no stop.
-// The first page is a shared library with clock_gettime. The second holds the clock.
+// The tracer replaces the kernel's vDSO by shared pages, so that a look at the clock needs no stop.
+// The first page is a shared library with clock_gettime. The others hold the clock, and the journal of writes.
 const (
 	vdsoAddress = 0x7e9000000000 // far below the libraries, in a range that sanitizers leave to the program
 	shmExec     = 0x8000
@@ -22,7 +22,7 @@ const (
 
 // share makes the pages. System V memory needs no file descriptor, which a program could close before an execve.
 func (c *clock) share() {
-	id, err := unix.SysvShmGet(unix.IPC_PRIVATE, 8192, 0o700)
+	id, err := unix.SysvShmGet(unix.IPC_PRIVATE, journalAt+journalSize, 0o700)
 	if err != nil {
 		return
 	}

@@ -171,6 +171,26 @@ def transfers():
     show(left.recv(1, socket.MSG_PEEK), left.recvmsg(2)[0], left.recv(1))
 
 
+def prints():
+    """The tracer takes a shortcut for these, once it has seen a few."""
+    for size in [*range(40), 4095, 4096, 4097, *[4096] * 40]:
+        os.write(1, b"%d\n" % os.write(1, b"x" * size))
+    for _ in range(3):
+        show(libc.write(1, BAD, 5), errno.errorcode[ctypes.get_errno()], libc.write(0, BAD, 5))
+    saved, (r, w) = os.dup(1), os.pipe()
+    os.dup2(w, 1)
+    os.write(1, b"elsewhere")
+    os.close(1)
+    closed = libc.write(1, b"x", 1)
+    os.dup2(saved, 1)
+    show(closed, os.read(r, 99))
+    if os.fork() == 0:
+        for i in range(20):
+            show(i)
+        os.kill(os.getpid(), signal.SIGKILL)
+    show(os.wait()[1])
+
+
 def signals():
     usr1 = longs(1 << USR1 - 1)
     show(nagged(lambda: call("pause")), nagged(lambda: call("sigtimedwait", longs(1), 0, 0, 8)))

@@ -37,6 +37,11 @@ var modes = map[string]func(line string){
 		runtime.GC()
 		fmt.Println(line, time.Now().UnixNano(), rand.Int(), crand.Text(), runtime.NumCPU(), new(int))
 	},
+	"count": func(string) {
+		for i := range 1000 {
+			fmt.Println(i)
+		}
+	},
 	"panic": func(string) { panic("planted") },
 }
 
