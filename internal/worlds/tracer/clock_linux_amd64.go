@@ -13,9 +13,6 @@ type clock struct {
 	until   time.Duration // the end of this Advance
 	phase   time.Duration // keeps programs that run at the same moment from reading the same nanosecond
 	skipped time.Duration // the part of now in which no thread ran
-
-	page    []byte // shared with the program; nil if the kernel refuses that
-	segment int
 }
 
 // A moment is a deadline. The zero moment never comes.

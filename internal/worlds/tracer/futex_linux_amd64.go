@@ -47,6 +47,8 @@ func (p *Process) futex(t *thread) {
 	case op == futexWait, op == futexWaitBitset:
 		p.waitFutex(t, f, op == futexWaitBitset, flags&futexRealtime != 0)
 		return
+	case flags == futexWake|futexPrivate && count == 1 && p.addShortcut(t):
+		return
 	case op == futexWake, op == futexWakeBitset:
 		woken = p.wakeFutex(t, f, max(count, 1))
 	case op == futexRequeue, op == futexCmpRequeue:
@@ -57,7 +59,7 @@ func (p *Process) futex(t *thread) {
 		p.unsupported("it uses a lock with priority inheritance (futex operation %d)", op)
 	}
 	p.tick()
-	if t.answer(int64(woken)); woken > 0 && p.order.IntN(switchOdds) == 0 {
+	if t.answer(int64(woken)); woken > 0 && p.givesWay {
 		p.hold(t, 0, nil)
 	}
 }

@@ -19,7 +19,7 @@ type group struct {
 	used    time.Duration // processor time when it was last measured
 
 	shares bool     // whether it has the shared pages
-	writes int      // to stdout and stderr
+	calls  int      // that a shortcut could have served
 	sites  []uint64 // the places that were tried for a shortcut
 }
 
@@ -170,7 +170,7 @@ func reapThread(tid int) {
 func (p *Process) executed(t *thread) {
 	g := t.group
 	p.all = slices.DeleteFunc(p.all, func(u *thread) bool { return u.group == g && u != t })
-	g.threads, g.writes, g.sites, p.signals = 1, 0, nil, true
+	g.threads, g.calls, g.sites, p.signals = 1, 0, nil, true
 	if t.tid != g.pid { // the watchdog may still read t
 		t = &thread{p: p, tid: g.pid, group: g}
 		p.all[slices.IndexFunc(p.all, func(u *thread) bool { return u.group == g })] = t

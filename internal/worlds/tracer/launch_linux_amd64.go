@@ -148,7 +148,7 @@ func (t *thread) loadNewProgram() {
 // prepare gives a new program the tracer's vDSO and seeded bytes, through the auxiliary vector on its stack.
 func (p *Process) prepare(t *thread) {
 	const atIgnore, atRandom, atVDSO = 1, 25, 33
-	t.group.shares = p.page != nil && p.inject(t, unix.SYS_SHMAT, uint64(p.segment), vdsoAddress, shmExec) == vdsoAddress
+	t.group.shares = p.shared && p.inject(t, unix.SYS_SHMAT, uint64(p.segment), vdsoAddress, shmExec) == vdsoAddress
 	at := t.regs.Rsp + 8*(t.word(t.regs.Rsp)+2) // behind argc and argv
 	for t.word(at) != 0 {                       // the environment
 		at += 8

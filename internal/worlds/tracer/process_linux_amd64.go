@@ -33,6 +33,12 @@ type Process struct {
 	heldUntil time.Duration // the time at which the holds so far are paid for
 	signals   bool          // whether a signal may be pending
 
+	page     []byte // the vDSO and its data
+	shared   bool   // whether the program can map page
+	segment  int
+	sleepers []*thread // of the table in page
+	givesWay bool      // whether the running thread lets others run when it wakes one
+
 	stdin, stdout, stderr pipe
 	input, output, log    []byte // not yet handed on
 	unread                bool   // whether the pipe of stdin may hold bytes
@@ -105,7 +111,9 @@ func (p *Process) Close() {
 			unix.Close(end.fd)
 		}
 	}
-	p.unmap()
+	if p.shared {
+		_ = unix.SysvShmDetach(p.page)
+	}
 	p.host.leave()
 }
 

@@ -154,8 +154,7 @@ func (p *Process) resume(t *thread, request int) (status unix.WaitStatus, alive 
 	if t.ending {
 		t.group.measure()
 	}
-	p.publish()
-	p.openJournal(t)
+	p.publish(t)
 	p.stops++
 	t.steps.Add(1)
 	p.running.Store(t)
@@ -169,8 +168,7 @@ func (p *Process) resume(t *thread, request int) (status unix.WaitStatus, alive 
 		status, _ = waitFor(t.tid, 0)
 	}
 	p.running.Store(nil)
-	p.collect()
-	p.readJournal(t)
+	p.collect(t)
 	if s := p.stuck.Load(); s != nil {
 		p.explain(s)
 	}

@@ -6,6 +6,8 @@
 // A thread that would block waits in the tracer, so the kernel gets only calls that return at once.
 // One seed and one sequence of calls to [Process.Advance] therefore give the same output.
 //
+// For speed, the program gets a vDSO of the tracer's, and its most frequent calls get shortcuts in its memory.
+//
 // These sources of chance remain:
 //   - the instructions rdrand and rdseed, which std::random_device of C++ uses;
 //   - the instruction rdtsc, under a hypervisor that cannot trap it;

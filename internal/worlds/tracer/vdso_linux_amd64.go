@@ -10,50 +10,52 @@ import (
 )
 
 // The tracer replaces the kernel's vDSO by shared pages, so that a look at the clock needs no stop.
-// The first page is a shared library with clock_gettime. The others hold the clock, and the journal of writes.
+// The first page is a shared library with clock_gettime. The others hold the clock, and the data of the shortcuts.
 const (
 	vdsoAddress = 0x7e9000000000 // far below the libraries, in a range that sanitizers leave to the program
 	shmExec     = 0x8000
 
-	nowAt   = 4096
-	epochAt = nowAt + 8
-	untilAt = nowAt + 16
+	nowAt      = 4096
+	epochAt    = nowAt + 8
+	untilAt    = nowAt + 16
+	sinksAt    = nowAt + 24 // the set of descriptors whose writes may take the shortcut
+	creditAt   = nowAt + 32 // the number of writes that may take it
+	tailAt     = nowAt + 40 // the address of the journal's end
+	savedAt    = nowAt + 48 // rdi and rsi
+	sleepersAt = nowAt + 64 // the number of entries in the table
+	tableAt    = nowAt + 72
+	journalAt  = tableAt + 8*mostSleepers
 )
 
 // share makes the pages. System V memory needs no file descriptor, which a program could close before an execve.
-func (c *clock) share() {
-	id, err := unix.SysvShmGet(unix.IPC_PRIVATE, journalAt+journalSize, 0o700)
-	if err != nil {
-		return
-	}
-	page, err := unix.SysvShmAttach(id, 0, 0)
-	_, _ = unix.SysvShmCtl(id, unix.IPC_RMID, nil) // the pages go with their last user
+// If the kernel refuses, the pages are the tracer's alone, and the program is only slower.
+func (p *Process) share() {
+	const size = journalAt + journalSize
+	id, err := unix.SysvShmGet(unix.IPC_PRIVATE, size, 0o700)
 	if err == nil {
-		c.page, c.segment = page, id
-		copy(page, vdso())
+		p.page, err = unix.SysvShmAttach(id, 0, 0)
+		_, _ = unix.SysvShmCtl(id, unix.IPC_RMID, nil) // the pages go with their last user
 	}
+	if p.segment, p.shared = id, err == nil; !p.shared {
+		p.page = make([]byte, size)
+	}
+	copy(p.page, vdso())
 }
 
-func (c *clock) unmap() {
-	if c.page != nil {
-		_ = unix.SysvShmDetach(c.page)
-	}
+// publish fills the pages for a thread that is about to run.
+func (p *Process) publish(t *thread) {
+	le.PutUint64(p.page[nowAt:], uint64(p.now))
+	le.PutUint64(p.page[epochAt:], uint64(p.epoch))
+	le.PutUint64(p.page[untilAt:], uint64(p.until))
+	p.openJournal(t)
+	p.listSleepers(t)
 }
 
-// publish shows the time to a thread that is about to run.
-func (c *clock) publish() {
-	if c.page != nil {
-		le.PutUint64(c.page[nowAt:], uint64(c.now))
-		le.PutUint64(c.page[epochAt:], uint64(c.epoch))
-		le.PutUint64(c.page[untilAt:], uint64(c.until))
-	}
-}
-
-// collect takes over the time that a thread has spent on looking at the clock.
-func (c *clock) collect() {
-	if c.page != nil {
-		c.now = max(c.now, min(time.Duration(le.Uint64(c.page[nowAt:])), c.until))
-	}
+// collect takes over what a thread has done in the pages. The program can write anything there.
+func (p *Process) collect(t *thread) {
+	p.now = max(p.now, min(time.Duration(le.Uint64(p.page[nowAt:])), p.until))
+	p.readJournal(t)
+	p.wakeSleepers()
 }
 
 // gettime is the code of clock_gettime. Each call takes 1 µs. Other clocks, and times after until, need the system call.
