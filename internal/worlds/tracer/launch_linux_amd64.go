@@ -111,13 +111,12 @@ func (p *Process) spawn(c Command, attr *syscall.ProcAttr, sys *syscall.SysProcA
 // It forks before its first instruction and stays stopped. Its child is the program.
 func (p *Process) spawnInNamespace(c Command, attr *syscall.ProcAttr) bool {
 	sys := &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID}
-	if uid, gid := os.Geteuid(), os.Getegid(); uid != 0 {
+	root := os.Geteuid() == 0
+	if !root {
 		sys.Cloneflags |= unix.CLONE_NEWUSER
-		sys.UidMappings = []syscall.SysProcIDMap{{ContainerID: uid, HostID: uid, Size: 1}}
-		sys.GidMappings = []syscall.SysProcIDMap{{ContainerID: gid, HostID: gid, Size: 1}}
 		sys.AmbientCaps = []uintptr{unix.CAP_CHECKPOINT_RESTORE} // for ns_last_pid
 	}
-	if p.spawn(c, attr, sys); p.err == nil {
+	if p.spawn(c, attr, sys); p.err == nil && (root || keepIDs(p.all[0].tid) == nil) {
 		t := p.all[0]
 		last, at := strconv.FormatUint(1000+c.Seed%30000, 10), t.scratch()
 		t.write(at, []byte(last+"/proc/sys/kernel/ns_last_pid\x00"))
@@ -137,6 +136,19 @@ func (p *Process) spawnInNamespace(c Command, attr *syscall.ProcAttr) bool {
 	return false
 }
 
+// keepIDs gives a process in a new user namespace the tracer's user and group.
+// SysProcAttr.UidMappings could do that, but it leaks a pipe each time that the kernel refuses the namespace.
+func keepIDs(pid int) error {
+	write := func(name, text string) error {
+		return os.WriteFile(fmt.Sprintf("/proc/%d/%s", pid, name), []byte(text), 0)
+	}
+	return errors.Join(
+		write("setgroups", "deny"),
+		write("uid_map", fmt.Sprintf("%d %[1]d 1", os.Geteuid())),
+		write("gid_map", fmt.Sprintf("%d %[1]d 1", os.Getegid())),
+	)
+}
+
 // loadNewProgram reads the registers of a thread that has just executed a program.
 func (t *thread) loadNewProgram() {
 	const codeSegment64 = 0x33
@@ -147,7 +159,8 @@ func (t *thread) loadNewProgram() {
 
 // prepare gives a new program the tracer's vDSO and seeded bytes, through the auxiliary vector on its stack.
 func (p *Process) prepare(t *thread) {
-	const atIgnore, atRandom, atVDSO = 1, 25, 33
+	const atIgnore, atUID, atEUID, atGID, atEGID, atRandom, atVDSO = 1, 11, 12, 13, 14, 25, 33
+	first := p.keeper != 0 && t.call == 0 // it was executed before keepIDs
 	t.group.shares = p.shared && p.inject(t, unix.SYS_SHMAT, uint64(p.segment), vdsoAddress, shmExec) == vdsoAddress
 	at := t.regs.Rsp + 8*(t.word(t.regs.Rsp)+2) // behind argc and argv
 	for t.word(at) != 0 {                       // the environment
@@ -155,6 +168,10 @@ func (p *Process) prepare(t *thread) {
 	}
 	for at += 8; t.word(at) != 0; at += 16 {
 		switch key := t.word(at); {
+		case first && (key == atUID || key == atEUID):
+			t.put(at+8, uint64(os.Geteuid()))
+		case first && (key == atGID || key == atEGID):
+			t.put(at+8, uint64(os.Getegid()))
 		case key == atRandom:
 			t.put(t.word(at+8), p.chance.Uint64(), p.chance.Uint64())
 		case key == atVDSO && t.group.shares:

@@ -196,12 +196,12 @@ func TestSeedRepeats(t *testing.T) {
 }
 
 func TestSeedChoosesProcessID(t *testing.T) {
-	s := start(t, 5, script(t, "print(os.getpid())"))
+	s := start(t, 5, script(t, "import ctypes; print(os.getpid(), os.getuid(), os.getgid(), ctypes.CDLL(None).getauxval(11))"))
 	if s.keeper == 0 {
 		t.Skip("the kernel refuses a PID namespace")
 	}
 	s.play("", time.Second)
-	s.want(t, "1006\n", success)
+	s.want(t, fmt.Sprintln(1006, os.Getuid(), os.Getgid(), os.Getuid()), success)
 }
 
 func TestTimeStampCounter(t *testing.T) {
