@@ -102,6 +102,8 @@ func (p *Process) forget(g *group, first, last uint32) {
 			}
 		}
 		p.timers = slices.DeleteFunc(p.timers, func(m *timer) bool { return m == f.timer })
+		spawning.RLock()
+		defer spawning.RUnlock()
 		unix.Close(f.fd)
 		return true
 	})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -15,6 +16,10 @@ import (
 
 // noCounterTrap is set once rdtsc has raised no signal.
 var noCounterTrap atomic.Bool
+
+// spawning is locked while a new program is between fork and execve, where it holds all of the tracer's descriptors.
+// A file that another program closed then would stay open, and the reader of a pipe would miss its end.
+var spawning sync.RWMutex
 
 // launch starts the program, and leaves it stopped before its first instruction.
 func (p *Process) launch(c Command) error {
@@ -88,6 +93,8 @@ func (end *pipe) open(write bool) (theirs int, err error) {
 func (p *Process) spawn(c Command, attr *syscall.ProcAttr, sys *syscall.SysProcAttr) {
 	const query, addrNoRandomize = 0xffffffff, 0x40000
 	sys.Ptrace, sys.Setsid, sys.Pdeathsig, attr.Sys = true, true, unix.SIGKILL, sys
+	spawning.Lock()
+	defer spawning.Unlock()
 	persona, _, _ := unix.RawSyscall(unix.SYS_PERSONALITY, query, 0, 0)
 	unix.RawSyscall(unix.SYS_PERSONALITY, persona|addrNoRandomize, 0, 0)
 	pid, err := syscall.ForkExec(c.Path, c.Args, attr)

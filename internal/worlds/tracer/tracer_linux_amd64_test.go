@@ -495,6 +495,37 @@ func TestManyProgramsAndGoroutines(t *testing.T) {
 	}
 }
 
+func TestStartDoesNotDelayAnotherProgramsClose(t *testing.T) {
+	s := start(t, 1, script(t, `
+import select
+late = 0
+while sys.stdin.readline() == "again\n":
+    r, w = os.pipe()
+    os.write(w, b"x"); os.read(r, 1); os.close(w)
+    late += not select.select([r], [], [], 0)[0]
+    os.close(r)
+print(late)`))
+	other, done := tool(t, "true"), make(chan struct{})
+	go Do(func() {
+		defer close(done)
+		for range 100 {
+			if p, err := Start(Command{Path: other, Args: []string{other}}); err == nil {
+				p.Close()
+			}
+		}
+	})
+	for {
+		select {
+		case <-done:
+			s.play("end\n", time.Second)
+			s.want(t, "0\n", success)
+			return
+		default:
+			s.play("again\n", time.Second)
+		}
+	}
+}
+
 // BenchmarkEcho measures a round trip of one line. Each program gets a line every 10 ms, and also logs it.
 // The processor time of the programs includes their starts.
 func BenchmarkEcho(b *testing.B) {
