@@ -26,8 +26,9 @@ type thread struct {
 	signal  unix.Signal
 	ending  bool // whether the next step may end the other threads of the process
 
-	wait  *wait // nil: it can run
-	spins int   // fruitless polls since it last waited
+	wait       *wait // nil: it can run
+	spins      int   // fruitless polls since it last waited
+	clockReads int   // likewise
 
 	steps, waits atomic.Uint64 // for the watchdog
 	seen         progress      // owned by the watchdog

@@ -310,6 +310,10 @@ func TestErrors(t *testing.T) {
 		{"restless", "while True: sum(range(10**6)); os.write(2, b'.')", true, &Loop{"computed for 5 s without waiting for anything"}},
 		{"spin", "import threading; threading.Timer(1, print).start()\nwhile True: pass", true,
 			&Unsupported{"a thread computed for 4 s without a system call, and may be waiting for another thread"}},
+		{"restless spin", "import threading\nt = threading.Timer(1, int); t.start()\nwhile t.is_alive(): sum(range(10**6)); open('/dev/null').close()", true,
+			&Unsupported{"a thread computed for 5 s without waiting for anything, and may be waiting for another thread"}},
+		{"work by the clock", "end = time.monotonic() + 1\nwhile time.monotonic() < end: sum(range(3 * 10**6))", true,
+			&Unsupported{"a thread computed for 4 s without a system call, and may be waiting for the clock"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.slow && testing.Short() {

@@ -16,6 +16,7 @@ const (
 	computeLimit  = 4 * time.Second // of a thread's processor time without a stop
 	restlessLimit = 5 * time.Second // of a thread's processor time without a wait
 	asleepLimit   = 10              // looks in a row that find a thread asleep in one call
+	watchingReads = 20              // of the clock without a wait; a thread that only stamps a message makes fewer
 )
 
 // progress is what the watchdog last saw of a thread.
@@ -90,20 +91,25 @@ func (p *Process) inspect(t *thread) {
 // explain turns a stall into the program's error.
 func (p *Process) explain(s *stall) {
 	s.thread.group.used = s.used
-	// In real time, another thread or a timer could end what looks like a loop here.
+	// In real time, another thread, a timer or the clock could end what looks like a loop here.
+	// Computing takes no virtual time, so their moment may not have come.
 	canRun := func(u *thread) bool {
 		w := u.wait
 		return u != s.thread && (w == nil || w.deadline.set || p.happened(w) || p.awaitsInput(u))
 	}
+	what := fmt.Sprintf("computed for %d s without a system call", computeLimit/time.Second)
+	if s.restless {
+		what = fmt.Sprintf("computed for %d s without waiting for anything", restlessLimit/time.Second)
+	}
 	switch {
 	case s.call != "":
 		p.unsupported("it blocks in a system call that is not emulated (number %s)", s.call)
-	case s.restless:
-		p.fail(&Loop{fmt.Sprintf("computed for %d s without waiting for anything", restlessLimit/time.Second)})
 	case slices.ContainsFunc(p.all, canRun), slices.ContainsFunc(p.timers, func(m *timer) bool { return m.next.set }):
-		p.unsupported("a thread computed for %d s without a system call, and may be waiting for another thread", computeLimit/time.Second)
+		p.unsupported("a thread %s, and may be waiting for another thread", what)
+	case s.thread.clockReads >= watchingReads:
+		p.unsupported("a thread %s, and may be waiting for the clock", what)
 	default:
-		p.fail(&Loop{fmt.Sprintf("computed for %d s without a system call", computeLimit/time.Second)})
+		p.fail(&Loop{what})
 	}
 }
 
