@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -34,6 +35,15 @@ func (p *Process) adopt(tid int, g *group) *thread {
 	p.all = append(p.all, t)
 	waitFor(tid, 0)
 	return t
+}
+
+// adoptNewcomer adopts the thread or process that t has just created. It returns nil if t has been killed since.
+func (p *Process) adoptNewcomer(t *thread) *thread {
+	tid := t.newcomer()
+	if tid == 0 { // to wait4 and kill, 0 means the tracer's own process group
+		return nil
+	}
+	return p.adopt(tid, t.group)
 }
 
 // waitFor returns the next stop or the end of a thread. A thread that is gone counts as killed.
@@ -134,6 +144,13 @@ func (p *Process) killAll() {
 		p.drop(g)
 	}
 	if p.keeper != 0 {
+		// A process whose parent was killed within fork is in no group. It is now the keeper's child.
+		orphans, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", p.keeper))
+		for orphan := range strings.FieldsSeq(string(orphans)) {
+			if pid, err := strconv.Atoi(orphan); err == nil {
+				kill(pid)
+			}
+		}
 		kill(p.keeper)
 		p.keeper = 0
 	}

@@ -36,7 +36,9 @@ func (p *Process) execute(t *thread, instruction []byte, rax uint64, args ...uin
 		case !alive:
 			p.fail(exitOf(status))
 		case event == unix.PTRACE_EVENT_FORK:
-			patch(p.adopt(t.newcomer(), nil), text)
+			if child := p.adoptNewcomer(t); child != nil {
+				patch(child, text)
+			}
 		case event == 0, signal == unix.SIGSEGV:
 			stop = signal
 		case event < 0:

@@ -132,9 +132,11 @@ func (p *Process) run(t *thread) {
 			p.executed(t)
 			return
 		case unix.PTRACE_EVENT_VFORK:
-			t.wait = &wait{vfork: p.adopt(t.newcomer(), t.group).group}
+			if child := p.adoptNewcomer(t); child != nil {
+				t.wait = &wait{vfork: child.group}
+			}
 		case unix.PTRACE_EVENT_CLONE, unix.PTRACE_EVENT_FORK:
-			p.adopt(t.newcomer(), t.group)
+			p.adoptNewcomer(t)
 			return
 		default:
 			p.receive(t, status.StopSignal())

@@ -56,7 +56,7 @@ func (t *thread) transfer(request int, data unsafe.Pointer) {
 
 func (t *thread) load() { t.transfer(unix.PTRACE_GETREGS, unsafe.Pointer(&t.regs)) }
 
-// newcomer returns the id of the thread or process that t has just created.
+// newcomer returns the id of the thread or process that t has just created, or 0 if t has been killed since.
 func (t *thread) newcomer() int {
 	var id uint64
 	t.transfer(unix.PTRACE_GETEVENTMSG, unsafe.Pointer(&id))

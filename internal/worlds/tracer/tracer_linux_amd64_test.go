@@ -482,6 +482,29 @@ func TestKillFromOutside(t *testing.T) {
 	s.want(t, "a\n", &Exit{"was killed by SIGKILL"})
 }
 
+func TestKillDuringFork(t *testing.T) {
+	s := start(t, 1, script(t, "os.fork()"))
+	if s.keeper == 0 {
+		t.Skip("the kernel refuses a PID namespace, and the child would stay until this test's thread ends")
+	}
+	var child int
+	s.host.do(func() {
+		parent := s.all[0]
+		for status, ok := unix.WaitStatus(0), true; ok && status.TrapCause() != unix.PTRACE_EVENT_FORK; {
+			status, ok = s.resume(parent, unix.PTRACE_CONT)
+		}
+		child = parent.newcomer()
+		_ = unix.Kill(parent.tid, unix.SIGKILL)
+		if s.adoptNewcomer(parent) != nil {
+			t.Error("the tracer adopted a child whose id it cannot know")
+			s.groups = s.groups[:1] // Close must not kill that id
+		}
+	})
+	if s.Close(); child == 0 || alive(child) { // a child that is not reaped ends the test by its timeout
+		t.Errorf("process %d was not forked, or is alive", child)
+	}
+}
+
 func TestManyProgramsAndGoroutines(t *testing.T) {
 	var all []*session
 	for seed := range uint64(25) {
