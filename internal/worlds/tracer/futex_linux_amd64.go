@@ -156,11 +156,11 @@ func (p *Process) wakeOp(t *thread, f futex) int {
 	return woken
 }
 
-// wakeJoiners wakes each waiter of g whose shared futex has changed. At the end of a thread, the kernel changes
+// wakeJoiners wakes each waiter whose shared futex has changed. At the end of a thread, the kernel changes
 // the futexes for pthread_join and for robust locks, but it cannot wake the tracer's waiters.
-func (p *Process) wakeJoiners(g *group) {
+func (p *Process) wakeJoiners() {
 	for _, u := range p.all {
-		if w := u.wait; u.group == g && w != nil && w.futex.shared && u.half(w.futex.at) != w.futex.value {
+		if w := u.wait; w != nil && w.futex.shared && u.half(w.futex.at) != w.futex.value {
 			u.answer(0)
 		}
 	}

@@ -82,7 +82,7 @@ func (p *Process) ended(t *thread, status unix.WaitStatus) {
 	if t.call == unix.SYS_EXIT && status.Exited() && g.threads > 1 {
 		p.all = slices.DeleteFunc(p.all, func(u *thread) bool { return u == t })
 		g.threads--
-		p.wakeJoiners(g)
+		p.wakeJoiners()
 		return
 	}
 	if t.tid != g.pid && !t.ending { // else the first thread has been reaped
@@ -97,6 +97,7 @@ func (p *Process) bury(g *group, status unix.WaitStatus) {
 		p.fail(exitOf(status))
 	}
 	p.drop(g)
+	p.wakeJoiners()
 	p.signals = true // SIGCHLD
 	for _, u := range p.all {
 		if w := u.wait; w != nil && (w.child || w.vfork == g) {

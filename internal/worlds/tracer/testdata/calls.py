@@ -101,6 +101,16 @@ def futexes():
     while page[0] == 0:
         call("futex", at, 0, 0)
     show(os.wait()[1])
+    robust, mutex = ints(0), ctypes.c_void_p(at + 64)
+    libc.pthread_mutexattr_setpshared(robust, 1), libc.pthread_mutexattr_setrobust(robust, 1), libc.pthread_mutex_init(mutex, robust)
+    if os.fork() == 0:
+        libc.pthread_mutex_lock(mutex)
+        page[0] = 2
+        time.sleep(0.005)
+        os._exit(0)
+    while page[0] != 2:
+        time.sleep(0.001)
+    show(errno.errorcode[libc.pthread_mutex_lock(mutex)], os.wait()[1])
 
 
 def polls():
