@@ -1,13 +1,14 @@
 package tracer
 
 import (
+	"strconv"
 	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// mostFiles bounds the descriptors of one poll or select.
+// mostFiles bounds the descriptors of one poll.
 const mostFiles = 1 << 20
 
 // poll returns how many of the tracer's own descriptors are ready now.
@@ -120,7 +121,10 @@ func (p *Process) selectFiles(t *thread) {
 		t.reject(unix.EINVAL)
 		return
 	}
-	count = min(count, mostFiles)
+	if count > unix.FD_SETSIZE { // the sets may be shorter: the kernel reads no more than its table of descriptors holds
+		size, _ := strconv.Atoi(statusField(t.status(), "FDSize"))
+		count = min(count, size)
+	}
 	asks := [3]int16{unix.POLLIN, unix.POLLOUT, unix.POLLPRI}
 	counts := [3]int16{unix.POLLIN | unix.POLLHUP | unix.POLLERR, unix.POLLOUT | unix.POLLERR, unix.POLLPRI}
 	type member struct{ set, fd int }

@@ -1,10 +1,7 @@
 package tracer
 
 import (
-	"fmt"
-	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,13 +21,9 @@ var (
 type signalState struct{ pending, blocked, ignored, caught uint64 }
 
 func (t *thread) signalState() signalState {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/status", t.group.pid, t.tid))
-	if err != nil {
-		t.p.unsupported("the tracer cannot read /proc (%v); mount it", err)
-	}
+	status := t.status()
 	set := func(name string) uint64 {
-		_, rest, _ := strings.Cut(string(status), "\n"+name+":\t")
-		bits, _ := strconv.ParseUint(rest[:min(16, len(rest))], 16, 64)
+		bits, _ := strconv.ParseUint(statusField(status, name), 16, 64)
 		return bits
 	}
 	caught := set("SigCgt")

@@ -3,6 +3,9 @@ package tracer
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
+	"os"
+	"strings"
 	"sync/atomic"
 	"unsafe"
 
@@ -61,6 +64,21 @@ func (t *thread) newcomer() int {
 	var id uint64
 	t.transfer(unix.PTRACE_GETEVENTMSG, unsafe.Pointer(&id))
 	return int(id)
+}
+
+// status returns the text that proc_pid_status(5) describes.
+func (t *thread) status() string {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/status", t.group.pid, t.tid))
+	if err != nil {
+		t.p.unsupported("the tracer cannot read /proc (%v); mount it", err)
+	}
+	return string(status)
+}
+
+func statusField(status, name string) string {
+	_, rest, _ := strings.Cut(status, "\n"+name+":\t")
+	value, _, _ := strings.Cut(rest, "\n")
+	return value
 }
 
 func (t *thread) setArgs(args []uint64) {

@@ -130,6 +130,8 @@ def polls():
     show(lasts(lambda: wait("epoll_wait", 5)), lasts(lambda: wait("epoll_pwait2", longs(0, 5 * MS))))
     entries = ints(99, 1, w, select.POLLOUT)
     show(call("poll", entries, 2, -1), list(entries), call("poll", BAD, 1, 0), call("select", 61, longs(1 << 60)), call("select", -1))
+    beyond = longs(1 << w, *[0] * 15, -1)  # an fd_set, and the memory behind it
+    show(call("select", 1 << 20, 0, beyond), beyond[0] == 1 << w, beyond[16])
     show(poll("ppoll", longs(-1, 0))[0], poll("ppoll", 0, longs(0), 4)[0], call("epoll_wait", r, events, 1, -1), call("epoll_wait", epoll.fileno(), events, 0, -1))
     ts, tv = longs(LONG, 0), longs(LONG, 0)
     show(nagged(lambda: poll("ppoll", ts)), nagged(lambda: choose("select", tv)), LONG / 2 < ts[0] < LONG, LONG / 2 < tv[0] < LONG)
