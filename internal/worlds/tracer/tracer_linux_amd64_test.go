@@ -82,7 +82,8 @@ func start(t testing.TB, seed uint64, args []string) *session {
 	t.Helper()
 	s := &session{}
 	s.Process, s.err = Start(Command{Path: args[0], Args: args, Env: []string{"PATH=" + os.Getenv("PATH")}, Stderr: &s.log, Seed: seed})
-	if refusal, ok := errors.AsType[*Unsupported](s.err); ok {
+	// A bad request of the tracer also gives EINVAL, and must not skip every test.
+	if refusal, ok := errors.AsType[*Unsupported](s.err); ok && !strings.Contains(refusal.Why, unix.EINVAL.Error()) {
 		t.Skip(refusal)
 	} else if s.err != nil {
 		t.Fatal(s.err)
