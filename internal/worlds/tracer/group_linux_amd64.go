@@ -20,7 +20,7 @@ type group struct {
 	used    time.Duration // processor time when it was last measured
 
 	shares bool     // whether it has the shared pages
-	calls  int      // that a shortcut could have served
+	calls  int      // the number of its system calls that a shortcut could have served
 	sites  []uint64 // the places that were tried for a shortcut
 }
 

@@ -9,7 +9,7 @@ import (
 // The journal holds the short writes to stdout and stderr that have taken a shortcut.
 // A record has a descriptor and a length, in two bytes each, and then the data.
 const (
-	mostCredit  = 15
+	mostCredit  = 15 // writes that may take the shortcut between two stops
 	journalSize = mostCredit * (4 + 4096)
 )
 

@@ -97,7 +97,8 @@ func (p *Process) Advance(now, wall time.Duration, input []byte) (output []byte,
 	return output, again, p.err
 }
 
-// Close kills and reaps the program and all its children. It may be called again, and from any goroutine.
+// Close kills and reaps the program and all its children. It may be called again.
+// Any goroutine may call it, also outside [Do], but not during Advance.
 func (p *Process) Close() {
 	if p.closed {
 		return

@@ -238,7 +238,7 @@ func (p *Process) preempt(t *thread, then func()) {
 func (p *Process) drawCredit() {
 	odds := switchOdds
 	if p.heldUntil <= p.now {
-		odds = holdOdds
+		odds = holdOdds // the next preemption may be a hold
 	}
 	for p.credit = 0; p.credit < mostCredit && p.order.IntN(odds) != 0; {
 		p.credit++
