@@ -117,7 +117,7 @@ func kindOfClock(id uint64) clockKind {
 // tellTime handles clock_gettime, gettimeofday and time.
 func (p *Process) tellTime(t *thread) {
 	p.tick()
-	t.clockReads++
+	t.clockReads.Add(1)
 	wall, result := p.now+p.epoch, int64(0)
 	switch kind := kindOfClock(t.arg[0]); {
 	case t.call == unix.SYS_TIME:

@@ -125,7 +125,7 @@ func (p *Process) readCounter(t *thread) bool {
 		return false
 	}
 	p.tick()
-	t.clockReads++
+	t.clockReads.Add(1)
 	t.regs.Rax, t.regs.Rdx, t.changed = uint64(uint32(p.now)), uint64(p.now>>32), true
 	if p.now > p.until {
 		p.hold(t, 0, nil)

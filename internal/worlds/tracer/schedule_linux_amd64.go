@@ -204,7 +204,7 @@ func (p *Process) block(t *thread, w *wait) {
 	if t.wait = w; !p.reached(w.deadline) {
 		t.waits.Add(1)
 		if !w.held {
-			t.spins, t.clockReads = 0, 0
+			t.spins = 0
 		}
 	}
 	p.signals = p.signals || w.mask != nil || w.wanted != 0

@@ -29,12 +29,11 @@ type thread struct {
 	signal  unix.Signal
 	ending  bool // whether the next step may end the other threads of the process
 
-	wait       *wait // nil: it can run
-	spins      int   // fruitless polls since it last waited
-	clockReads int   // likewise
+	wait  *wait // nil: it can run
+	spins int   // fruitless polls since it last waited
 
-	steps, waits atomic.Uint64 // for the watchdog
-	seen         progress      // owned by the watchdog
+	steps, waits, clockReads atomic.Uint64 // for the watchdog
+	seen                     progress      // owned by the watchdog
 }
 
 // check records an error of ptrace. A thread that was killed is no error: the next wait reports its end.

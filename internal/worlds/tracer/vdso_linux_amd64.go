@@ -54,7 +54,7 @@ func (p *Process) publish(t *thread) {
 // collect takes over what a thread has done in the pages. The program can write anything there.
 func (p *Process) collect(t *thread) {
 	now := max(p.now, min(time.Duration(le.Uint64(p.page[nowAt:])), p.until))
-	t.clockReads += int((now - p.now) / time.Microsecond) // see gettime
+	t.clockReads.Add(uint64((now - p.now) / time.Microsecond)) // see gettime
 	p.now = now
 	p.readJournal(t)
 	p.wakeSleepers()

@@ -16,7 +16,7 @@ const (
 	computeLimit  = 4 * time.Second // of a thread's processor time without a stop
 	restlessLimit = 5 * time.Second // of a thread's processor time without a wait
 	asleepLimit   = 10              // looks in a row that find a thread asleep in one call
-	watchingReads = 20              // of the clock without a wait; a thread that only stamps a message makes fewer
+	watchingReads = 10              // of the clock during a stall; a thread that only stamps a message makes fewer
 )
 
 // progress is what the watchdog last saw of a thread.
@@ -24,14 +24,16 @@ type progress struct {
 	steps, waits    uint64
 	stepped, rested time.Duration // its processor time when these numbers last changed
 	asleep          int
+	clockReads      uint64 // their number early in its present stretch without a wait
 }
 
 // A stall is a thread that the watchdog has killed.
 type stall struct {
-	thread   *thread
-	used     time.Duration // the processor time of its process
-	call     string        // the number of the system call in which it was blocked, if it was
-	restless bool          // whether it made calls but never waited
+	thread     *thread
+	used       time.Duration // the processor time of its process
+	call       string        // the number of the system call in which it was blocked, if it was
+	restless   bool          // whether it made calls but never waited
+	clockReads uint64        // their number before the stall
 }
 
 // watch ends a thread that keeps the scheduler waiting. It runs until Close.
@@ -66,10 +68,13 @@ func (p *Process) inspect(t *thread) {
 	if waits := t.waits.Load(); waits != seen.waits {
 		seen.waits, seen.rested = waits, used
 	}
+	if used-seen.rested < restlessLimit/2 { // a runtime reads the clock often when it starts
+		seen.clockReads = t.clockReads.Load()
+	}
 	if seen.asleep++; state != "S" {
 		seen.asleep = 0
 	}
-	s := &stall{thread: t, used: processorTime(t.group.pid)}
+	s := &stall{thread: t, used: processorTime(t.group.pid), clockReads: seen.clockReads}
 	switch {
 	case state == "Z" && t.tid == t.group.pid: // killed from outside; the scheduler learns of it only after the other threads
 		reapFollowers(t.tid)
@@ -106,7 +111,7 @@ func (p *Process) explain(s *stall) {
 		p.unsupported("it blocks in a system call that is not emulated (number %s)", s.call)
 	case slices.ContainsFunc(p.all, canRun), slices.ContainsFunc(p.timers, func(m *timer) bool { return m.next.set }):
 		p.unsupported("a thread %s, and may be waiting for another thread", what)
-	case s.thread.clockReads >= watchingReads:
+	case s.thread.clockReads.Load()-s.clockReads >= watchingReads:
 		p.unsupported("a thread %s, and may be waiting for the clock", what)
 	default:
 		p.fail(&Loop{what})
