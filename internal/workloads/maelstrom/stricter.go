@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -34,7 +35,7 @@ func Stricter(workload string, h histories.History, a checker.Anomaly) string {
 		return may + "it is content if any one node returns a message."
 	case a.Kind == uncommittedOffset:
 		return may + "it does not check the offsets that " + listOffsets + " returns."
-	case !sets && a.Kind != "lost" && slices.Contains(kinds.Names("recovery"), a.Kind), sets && a.Kind == "no-recovery":
+	case slices.Contains(kinds.Names("recovery"), a.Kind):
 		return would + "it does not demand that every node answers again after the faults."
 	case final && (workload == linKV || workload == listAppend || workload == rwRegister):
 		return may + "it does not read the keys again at the end of a run."
@@ -45,7 +46,7 @@ func Stricter(workload string, h histories.History, a checker.Anomaly) string {
 // needsErrors reports whether the registers of h are linearizable without what the errors 20 and 22 tell.
 func needsErrors(h histories.History) bool {
 	rest, err := without(h, func(s histories.Span) bool {
-		return s.Outcome == histories.OK && h.F(s.Begin) == "read" && h.Value(s.End) == nil
+		return s.Outcome == histories.OK && h.F(s.Begin) == "read" && jsontext.Null(h.Value(s.End))
 	})
 	judge := linear.Linearizable(linear.Register(linear.RegisterOptions{}), linear.Options{})
 	return err == nil && judge.Check(context.Background(), rest).Verdict == checker.Valid

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker/txn"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
 )
 
@@ -112,7 +113,7 @@ func Translate(args []string) (torture, notes []string, err error) {
 	add("nodes", c.nodeCount)
 	add("clients", clients)
 	if c.rate == 0 {
-		c.rate = idleRate
+		c.rate = store.RateMin
 		notes = append(notes, "--rate 0 leaves the nodes almost without requests, so the run may be vacuous")
 	}
 	add("rate", c.rate)
@@ -126,6 +127,9 @@ func Translate(args []string) (torture, notes []string, err error) {
 	} else {
 		add("nemesis", strings.Join(c.nemesis, ","))
 		add("interval", duration(min(c.interval, c.timeLimit/4), time.Second)) // a run without a whole fault would be vacuous
+		if c.nodeCount <= 2 {                                                  // the default, a minority, would be no node
+			add("budget", 1)
+		}
 	}
 	if c.latency > 0 {
 		add(latencyFlag, duration(c.latency, time.Millisecond))
@@ -164,9 +168,6 @@ func Translate(args []string) (torture, notes []string, err error) {
 	}
 	return torture, notes, nil
 }
-
-// idleRate stands for the rate 0, which torture does not accept.
-const idleRate = 0.01
 
 func duration(n float64, unit time.Duration) time.Duration {
 	return time.Duration(math.Round(n * float64(unit)))
