@@ -80,6 +80,8 @@ func Drawn(flags ...Flag) (marked []Flag) {
 // accept value, the error says what it accepts.
 func (f Flag) Parse(value string) (string, error) {
 	switch f.Type {
+	case "text":
+		return value, nil
 	case "bool":
 		switch value {
 		case "on":

@@ -67,10 +67,11 @@ func rereadCounter(p targets.Params) gen.Generator {
 	return rounds.Plan[state]{Summarize: summarize, Next: next}.Generator()
 }
 
-// checkCounter is the checker counter, for which a provisional read that lags is not yet a final one.
+// checkCounter is the checker counter, for which a final read may lag if it is provisional, or if its node answers a later one.
+// The second rule is for replays, whose reads have no marks.
 func checkCounter(ctx context.Context, h histories.History) checker.Result {
 	var sum int64
-	early, judged := map[int]bool{}, false
+	var finals []histories.Span
 	for s := range h.Spans() {
 		switch {
 		case s.Outcome != histories.OK:
@@ -78,10 +79,14 @@ func checkCounter(ctx context.Context, h histories.History) checker.Result {
 			n, _ := jsontext.Integer(h.Value(s.Begin))
 			sum += n
 		case h.Final(s.Begin):
-			n, _ := jsontext.Integer(h.Value(s.End))
-			lags := catchup.Provisional(h, s.Begin) && n != sum
-			early[s.Begin], early[s.End], judged = lags, lags, judged || !lags
+			finals = append(finals, s)
 		}
+	}
+	early, readLater, judged := map[int]bool{}, map[string]bool{}, false
+	for _, s := range slices.Backward(finals) {
+		n, _ := jsontext.Integer(h.Value(s.End))
+		lags := n != sum && (catchup.Provisional(h, s.Begin) || readLater[h.Node(s.Begin)])
+		early[s.Begin], early[s.End], readLater[h.Node(s.Begin)], judged = lags, lags, true, judged || !lags
 	}
 	if !judged { // the checker would allow no read to lag
 		return checker.Result{Checker: "counter", Verdict: checker.Vacuous, Why: "no final read succeeded after the time that adds have to spread"}

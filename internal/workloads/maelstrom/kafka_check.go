@@ -60,7 +60,9 @@ func checkOffsets(h histories.History, lag time.Duration) checker.Result {
 			}
 		}
 	}
-	healed := checker.EndingOf(h).Judged
+	if checker.EndingOf(h).Judged {
+		reportMissing(f, h, logs, lag)
+	}
 	uncommitted := map[string]int64{} // by key: the least offset that no commit so far may cover
 	for i := range h.Len() {
 		var offsets map[string]int64
@@ -82,28 +84,39 @@ func checkOffsets(h histories.History, lag time.Duration) checker.Result {
 						i, offsets[key], m.op, m.offset)
 				}
 			}
-		case healed && h.F(i) == "poll" && catchup.IsOverdue(h, i) && end > i && h.Type(end) == histories.OK:
-			reportMissing(f, h, i, logs, lag)
 		}
 	}
 	return f.Result()
 }
 
-// reportMissing reports each key for which the overdue poll that op begin invokes returned nothing, although the log goes on.
-func reportMissing(f *checker.Findings, h histories.History, begin int, logs map[string][]sent, lag time.Duration) {
-	var steps [][3]json.RawMessage
-	json.Unmarshal(h.Value(begin), &steps)
-	end := h.Pair(begin)
-	returned := lastOffsets(h.At(end))
-	for _, step := range steps {
-		key := string(step[1])
-		from, _ := jsontext.Integer(step[2])
-		n := slices.IndexFunc(logs[key], func(m sent) bool { return m.offset >= from && h.Time(m.op).Add(lag) <= h.Time(begin) })
-		if n >= 0 && !slices.ContainsFunc(returned, func(p position) bool { return strconv.Itoa(p.key) == key }) {
-			m := logs[key][n]
-			f.Key = key
-			f.Addf(missingAtNode, []int{m.op, end}, "op %d sent a message to offset %d, but the final poll op %d at %s returned nothing from offset %d on",
-				m.op, m.offset, end, h.Node(begin), from)
+// A replica is the log of one key at one node.
+type replica struct{ node, key string }
+
+// reportMissing reports each log that goes on beyond the last final poll of a node, if that poll returned nothing and is not provisional.
+func reportMissing(f *checker.Findings, h histories.History, logs map[string][]sent, lag time.Duration) {
+	polledLater := map[replica]bool{}
+	for _, s := range slices.Backward(slices.Collect(h.Spans())) {
+		if s.Outcome != histories.OK || h.F(s.Begin) != "poll" || !h.Final(s.Begin) {
+			continue
+		}
+		var steps [][3]json.RawMessage
+		json.Unmarshal(h.Value(s.Begin), &steps)
+		returned := lastOffsets(h.At(s.End))
+		for _, step := range steps {
+			at := replica{h.Node(s.Begin), string(step[1])}
+			last := !polledLater[at]
+			polledLater[at] = true
+			if !last || catchup.Provisional(h, s.Begin) || slices.ContainsFunc(returned, func(p position) bool { return strconv.Itoa(p.key) == at.key }) {
+				continue
+			}
+			from, _ := jsontext.Integer(step[2])
+			due := func(m sent) bool { return m.offset >= from && h.Time(m.op).Add(lag) <= h.Time(s.Begin) }
+			if n := slices.IndexFunc(logs[at.key], due); n >= 0 {
+				m := logs[at.key][n]
+				f.Key = at.key
+				f.Addf(missingAtNode, []int{m.op, s.End}, "op %d sent a message to offset %d, but the final poll op %d at %s returned nothing from offset %d on",
+					m.op, m.offset, s.End, at.node, from)
+			}
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -70,9 +71,19 @@ func (p *program) behind(env *node.Env) bool {
 }
 
 func (p *program) Receive(env *node.Env, _ node.ID, m any) {
-	if !p.behind(env) {
-		json.Unmarshal([]byte(m.(gossip).JSON), &p.added)
+	if p.behind(env) {
+		return
 	}
+	var got map[string]int
+	json.Unmarshal([]byte(m.(gossip).JSON), &got)
+	if p.mode == "arrival" {
+		for _, name := range slices.Sorted(maps.Keys(got)) {
+			if _, known := p.added[name]; !known {
+				p.own[strings.Fields(name)[2]] = got[name]
+			}
+		}
+	}
+	maps.Copy(p.added, got)
 }
 
 func (p *program) Request(env *node.Env, r node.Request) {
@@ -143,7 +154,7 @@ func (p *program) serve(env *node.Env, in request) body {
 		return body{"id": p.ids}
 	case in.Type == "generate":
 		return body{"id": []any{p.self, p.ids}}
-	case in.Type == "txn" && (p.mode == "available" || p.mode == "once"):
+	case in.Type == "txn" && (p.mode == "available" || p.mode == "arrival"):
 		return p.serveLocally(env, in.Txn)
 	case in.Type == "txn":
 		for _, s := range in.Txn {
@@ -185,7 +196,8 @@ func (p *program) serve(env *node.Env, in request) body {
 	return nil
 }
 
-// serveLocally executes a transaction on registers without waiting for other nodes. The write with the greatest Lamport time wins.
+// serveLocally executes a transaction on registers without waiting for other nodes. The write with the greatest Lamport time wins,
+// or in the mode arrival the one that came last.
 func (p *program) serveLocally(env *node.Env, txn [][]any) body {
 	clock, writes := 0, map[string]int{}
 	latest := map[string]int{}
@@ -198,7 +210,10 @@ func (p *program) serveLocally(env *node.Env, txn [][]any) body {
 		key := fmt.Sprint(s[1])
 		if s[0] == "w" {
 			latest[key] = int(s[2].(float64))
+			p.own[key] = latest[key]
 			writes[fmt.Sprintf("%d %s %s", max(clock+1, 100_000), p.self, key)] = latest[key]
+		} else if p.mode == "arrival" {
+			s[2] = p.own[key]
 		} else if n, ok := latest[key]; ok {
 			s[2] = n
 		}

@@ -60,13 +60,13 @@ func manifest(t *testing.T, command string) store.Manifest {
 	return m
 }
 
-func simulate(t *testing.T, m store.Manifest, mode string, seed uint64) (histories.History, checker.Result) {
+func simulate(t *testing.T, m store.Manifest, mode string, seed uint64, script ...histories.Op) (histories.History, checker.Result) {
 	t.Helper()
 	target, c := maelstrom.Target(), &cluster{workload: m.Workload, mode: mode, services: maelstrom.NewServices()}
 	target.Messages = node.Messages(gossip{})
 	target.Nodes[0].New = func(node.Options) node.Node { return &program{cluster: c} }
 	m.Seed = seed
-	trial, err := run.NewTrial(target, m, nil)
+	trial, err := run.NewTrial(target, m, script)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,6 +103,7 @@ func TestCorrectProgramsAreValid(t *testing.T) {
 		{"", "-w txn-list-append --time-limit 10 --node-count 2 --rate 1"},
 		{"available", "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 10 --rate 30 --consistency-models read-uncommitted --availability total --nemesis partition"},
 		{"available", "-w txn-rw-register --consistency-models read-committed" + cut},
+		{"arrival", "-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 10 --rate 30 --consistency-models read-committed --nemesis partition"},
 		{"flaky", "-w unique-ids --availability 0.7" + short},
 	}
 	for _, workload := range maelstrom.Target().WorkloadNames() {
@@ -166,6 +167,25 @@ func TestDefectsAreInvalid(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A schedule lacks the marks of provisional and overdue reads. Shrinking needs the same verdict without them.
+func TestReplaysKeepTheVerdict(t *testing.T) {
+	for _, workload := range []string{"broadcast", "g-counter", "kafka"} {
+		for mode, want := range map[string]checker.Verdict{"late": checker.Valid, "deaf": checker.Invalid} {
+			m := manifest(t, "-w "+workload+short)
+			h, _ := simulate(t, m, mode, 1)
+			if _, r := simulate(t, m, mode, 1, run.Schedule(h)...); r.Verdict != want {
+				t.Errorf("%s %s: got %s, want %s", mode, workload, describe(r), want)
+			}
+		}
+	}
+}
+
+func TestNodesThatNeverReplicateAreNotValid(t *testing.T) {
+	if _, r := simulate(t, manifest(t, "-w txn-rw-register --consistency-models read-uncommitted"+short), "alone", 1); r.Verdict != checker.Unknown {
+		t.Errorf("got %s, want unknown", describe(r))
 	}
 }
 

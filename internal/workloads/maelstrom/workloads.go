@@ -1,8 +1,10 @@
 package maelstrom
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -53,7 +56,7 @@ func workloads() []workload {
 		registers(),
 		logs(),
 		transactions(listAppend, "transactions that append to lists and read them", "append", txn.ListAppend),
-		transactions(rwRegister, "transactions that write and read registers", "w", txn.RWRegister),
+		transactions(rwRegister, "transactions that write and read registers", "w", divergingRegisters),
 	}
 }
 
@@ -145,6 +148,23 @@ func transactions(name, doc, write string, judge func(txn.Options) checker.Check
 		Model:   func(targets.Params) string { return "strict-serializable" },
 		Checker: func(p targets.Params) checker.Checker { return judge(txn.Options{Model: p.Model}) },
 	}, "--model over all keys (default strict-serializable)"}
+}
+
+// divergingRegisters returns the checker rw-register, for which final reads prove no standstill. Under a weak model,
+// nodes may apply writes in the order of their arrival, and so disagree for ever.
+func divergingRegisters(o txn.Options) checker.Checker {
+	judge := txn.RWRegister(o)
+	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
+		r := judge.Check(ctx, h)
+		if !slices.ContainsFunc(r.Reasons, func(why checker.Reason) bool { return why.Code == reason.Standstill }) {
+			return r
+		}
+		load, err := without(h, func(s histories.Span) bool { return h.Final(s.Begin) })
+		if err != nil {
+			return r
+		}
+		return judge.Check(ctx, load)
+	})
 }
 
 // rewritten returns h after a change to each op. The ops keep their indices, so anomalies refer to h too.
