@@ -65,8 +65,11 @@ func newCommand() *command {
 	c.StringSliceVar(&c.models, "consistency-models", []string{"strict-serializable"}, "comma-separated `MODELS` that transactions must satisfy")
 	c.IntVar(&c.testCount, "test-count", 1, "`N` runs; more than one make a hunt")
 	for _, f := range t.Flags {
+		if f.Type == "enum" {
+			f.Doc += "; " + f.Takes()
+		}
 		if slices.Contains(sharedFlags, f.Name) {
-			c.String(f.Name, f.Default, "`VALUE`: "+f.Doc)
+			c.String(f.Name, f.Default, f.Doc)
 		}
 	}
 	c.Uint64("seed", 0, "`N` is the seed of the run, or the first one of a hunt (default: random for a run)")
