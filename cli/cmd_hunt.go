@@ -33,7 +33,8 @@ not pass, such as workload, load and faults. Hunt stops at the first invalid run
 it, and prints the command that repeats it.
 
 To test your own system, pass --client with --compose or --image, or with --at for a soak test of a
-running one. To test a built-in system, name it as TARGET; torture hunt TARGET --help lists its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
+running one. To test a built-in system, name it as TARGET; torture hunt TARGET --help lists its flags.
+To simulate your own program for Maelstrom, pass --bin; torture hunt maelstrom --help has its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",
@@ -48,6 +49,9 @@ func newHuntTarget(a *app, t targets.Target) *cobra.Command {
 	lines := []string{"hunt TARGET --seeds 2000", "hunt TARGET --bug BUG", "hunt TARGET --for 10m --seeds 1000000 --keep-going"}
 	if t.System != nil {
 		lines = []string{"hunt TARGET --seeds 20", "hunt TARGET --for 8h --keep-going --known known.txt"}
+	}
+	if t.Programs {
+		lines = []string{"hunt --bin ./node --workload broadcast", "hunt --bin ./node --workload kafka --nemesis loss,duplicate,reorder --for 10m"}
 	}
 	cmd := &cobra.Command{
 		Use:     t.Name,

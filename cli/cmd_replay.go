@@ -28,6 +28,9 @@ In the simulator the same seed gives the same history, byte for byte. Replay
 compares the histories and reports the first difference. A difference is a
 failure of torture, unless another build recorded the run.
 
+After a run with --bin, replay executes that command again, as run.json has it.
+It says if the program has changed, or does not repeat.
+
 With --world docker, replay plays the operations and faults at their times in
 containers. Timing varies there, so repeat the run with --times. Operations wait
 until the same faults are in force as in the recorded run. Operations that had a
@@ -92,7 +95,11 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 			if times > 1 {
 				fmt.Fprintf(a.stderr, "%d of %d replays were invalid\n", hits, done)
 			} else if !replay.Trial.Place.Repeatable() && verdict == checker.Valid {
-				a.warn("timing varies in %s, so one valid replay refutes no failure: pass --times 10", replay.Trial.Place.Title)
+				where := replay.Trial.Place.Title
+				if replay.Trial.Manifest.Program != nil {
+					where = "real time"
+				}
+				a.warn("timing varies in %s, so one valid replay refutes no failure: pass --times 10", where)
 			}
 			if done < times && c.Stuck {
 				fmt.Fprintf(fitted(a.stderr), "%d of %d replays were not started: a node's handler is still running in this process\n", times-done, times)

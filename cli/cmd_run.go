@@ -27,7 +27,8 @@ took effect. Then it heals all faults, waits for the cluster to recover, reads t
 checks the recorded history.
 
 To test your own system, pass --client with --compose or --image, or with --at if it is already
-running. To test a built-in system, name it as TARGET; torture run TARGET --help lists its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
+running. To test a built-in system, name it as TARGET; torture run TARGET --help lists its flags.
+To simulate your own program for Maelstrom, pass --bin; torture run maelstrom --help has its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
 		Example: examples(a.sample(), slices.Concat(
 			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
 			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),
@@ -41,11 +42,15 @@ func newRunTarget(a *app, t targets.Target) *cobra.Command {
 	if t.System != nil {
 		second = "run TARGET --nemesis none"
 	}
+	lines := []string{"run TARGET", second, "run TARGET --nemesis FAULTS --time-limit 30s"}
+	if t.Programs {
+		lines = []string{"run --bin ./node --workload broadcast", "run --bin ./kv.py --workload lin-kv --nemesis partition,kill"}
+	}
 	cmd := &cobra.Command{
 		Use:     t.Name,
 		Short:   t.Doc,
 		Long:    targetHelp("run", t, "faults", "timing"),
-		Example: examples(t, "run TARGET", second, "run TARGET --nemesis FAULTS --time-limit 30s"),
+		Example: examples(t, lines...),
 		Args:    cobra.NoArgs,
 	}
 	acceptSettings(a, cmd, spec.Form{Command: spec.Run, Target: t}, runTarget)

@@ -32,7 +32,8 @@ of anomaly. The result is a new run, DIR-shrunk. torture replay plays its schedu
 
 From a run in containers it removes faults and shortens the load. Each try is a replay in real time,
 and several run at once. In the end, shrink measures how often the result fails. If no replay fails, it
-exits with 2. Like replay, it starts the images and executes the commands in the run's system.json.` + exitStatus + seeAlso("run-files"),
+exits with 2. Like replay, it starts the images and executes the commands in the run's system.json,
+or that of --bin.` + exitStatus + seeAlso("run-files"),
 		Example: cmp.Or(
 			examples(a.sample(), "hunt TARGET --bug BUG --no-shrink --store found  # a failing run to try"),
 			examples(a.sample(), "hunt TARGET --no-shrink --store found  # search for a failing run"),
@@ -53,9 +54,9 @@ exits with 2. Like replay, it starts the images and executes the commands in the
 				return failed(err)
 			}
 			if !cmd.Flags().Changed("limit") {
-				limit = map[bool]time.Duration{true: time.Minute, false: 30 * time.Minute}[tr.Place.Repeatable()]
+				limit = shrinkLimit(tr)
 			}
-			if !tr.Place.Repeatable() {
+			if !tr.Place.InProcess() {
 				return a.shrinkInContainers(cmd.Context(), tr, opened.History, args[0], limit)
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())
@@ -64,10 +65,18 @@ exits with 2. Like replay, it starts the images and executes the commands in the
 		},
 	}
 	a.addLimitFlags(cmd)
-	cmd.Flags().DurationVar(&limit, "limit", 0, "time limit; the result is the smallest schedule so far (default 1m; 30m in containers)")
+	cmd.Flags().DurationVar(&limit, "limit", 0, "time limit; the result is the smallest schedule so far (default 1m; 30m in real time)")
 	a.addContainerFlags(cmd)
 	help.Group(cmd, "Flags", "limit "+containerFlagNames+" "+limitFlags)
 	return cmd
+}
+
+// shrinkLimit returns the default time limit of shrinking a run of tr.
+func shrinkLimit(tr *run.Trial) time.Duration {
+	if tr.Place.Repeatable() {
+		return time.Minute
+	}
+	return 30 * time.Minute
 }
 
 // shrink reduces the failing run h, recorded in dir, and writes the result as a new run

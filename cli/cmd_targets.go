@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -233,7 +234,7 @@ func (con console) showTarget(out io.Writer, t targets.Target) {
 			drawn = "; hunts pick " + join(spec.Spelled(f).Values)
 		}
 		f = spec.Spelled(f)
-		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s%s)", f.Doc, f.Takes(), f.Default, drawn)})
+		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s%s)", f.Doc, f.Takes(), cmp.Or(f.Default, "none"), drawn)})
 	}
 	section("FLAGS")
 	for _, m := range t.Measures {

@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/workloads/maelstrom"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -188,7 +189,7 @@ func TestPagesAreWhole(t *testing.T) {
 
 // TestFlagsExist requires that every flag in the documents exists.
 func TestFlagsExist(t *testing.T) {
-	known := map[string]bool{"help": true, "rewrite": true, "rounds": true, "rm": true} // of help, tests and docker run
+	known := map[string]bool{"help": true, "rewrite": true, "rounds": true, "rm": true, "cap-add": true} // of help, tests and docker run
 	var add func(c *cobra.Command)
 	add = func(c *cobra.Command) {
 		for _, flags := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags()} {
@@ -199,6 +200,9 @@ func TestFlagsExist(t *testing.T) {
 		}
 	}
 	add(newRootCommand(testApp([]string{"help"})))
+	for _, m := range regexp.MustCompile(`(?m)^ +(?:-., )?--([a-z-]+)`).FindAllStringSubmatch(maelstrom.Usage(), -1) {
+		known[m[1]] = true
+	}
 	for _, file := range documents(t) {
 		text := strings.ReplaceAll(clitest.Read(t, file), "systemctl --user", "") // not a command of torture
 		for _, m := range regexp.MustCompile("(?m)[ `]--([a-z][a-z-]+)").FindAllStringSubmatch(text, -1) {

@@ -18,8 +18,8 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// programs returns this module's program, and one with other targets and no real system.
-func programs() map[string]*app {
+// apps returns this module's program, and one with other targets and no real system.
+func apps() map[string]*app {
 	return map[string]*app{"torture": testApp(nil), "./mine": {targets: targets.Catalogue{mirrorTarget}, program: "./mine"}}
 }
 
@@ -43,7 +43,7 @@ func below(cmd *cobra.Command, name string) bool {
 // Every page of the help fits its width, describes all flags, and points only to pages that exist.
 func TestHelpPages(t *testing.T) {
 	pointer := regexp.MustCompile(`\bhelp\s+([a-z-]+)[,.]`)
-	for program, a := range programs() {
+	for program, a := range apps() {
 		all := visibleCommands(a)
 		for _, cmd := range all {
 			page := help.Page(cmd, program)
@@ -104,7 +104,7 @@ func TestHelpPagesFitANarrowTerminal(t *testing.T) {
 }
 
 func TestHelpDescribesTheMostNeededFlags(t *testing.T) {
-	for program, a := range programs() {
+	for program, a := range apps() {
 		for _, cmd := range visibleCommands(a) {
 			if !below(cmd, "run") && !below(cmd, "hunt") {
 				continue
@@ -121,7 +121,7 @@ func TestHelpDescribesTheMostNeededFlags(t *testing.T) {
 
 // The examples in the help are commands that the program accepts, with their flags and arguments.
 func TestExamples(t *testing.T) {
-	for _, a := range programs() {
+	for _, a := range apps() {
 		all := visibleCommands(a)
 		for _, c := range all {
 			for line := range strings.Lines(c.Example) {
@@ -135,7 +135,7 @@ func TestExamples(t *testing.T) {
 				if slices.Contains(args, "--client") { // its flags exclude each other, so that they must be fresh
 					root = newRootCommand(a)
 				}
-				found, rest, err := root.Find(args[1:])
+				found, rest, err := root.Find(a.withProgramTarget(root, args[1:]))
 				if err == nil {
 					err = found.ParseFlags(rest)
 				}

@@ -85,9 +85,13 @@ func (v simulatorView) shrink(ctx context.Context, tally *hunt.Tally) bool {
 		fmt.Fprintf(fitted(a.stderr), "interrupted before the run was shrunk. To shrink it: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
 		return false
 	}
+	if !k.Trial.Place.Repeatable() {
+		fmt.Fprintf(fitted(a.stderr), "shrinking takes many minutes in real time. To shrink the run: %s shrink %s\n", a.torture(), shell.Path(k.Run.Run))
+		return false
+	}
 	opened, err := a.limits.Open(k.Run.Run)
 	if err == nil {
-		tally.Shrunk, err = a.shrink(ctx, k.Trial, opened.History, k.Run.Run, time.Minute)
+		tally.Shrunk, err = a.shrink(ctx, k.Trial, opened.History, k.Run.Run, shrinkLimit(k.Trial))
 	}
 	if err != nil && !errors.As(err, new(verdictError)) { // an interrupt has been reported already
 		printError(a.stderr, "torture: the run could not be shrunk: ", err)

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/suggest"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/worlds/programs"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
@@ -90,7 +91,7 @@ func TestTargetWithoutFaults(t *testing.T) {
 // testApp returns the app for a command line, as environment variables of the tests
 // demand.
 func testApp(args []string) *app {
-	a := &app{args: args, targets: all.Targets(), systems: systems.Systems()}
+	a := &app{args: args, targets: all.Targets(), systems: systems.Systems(), programs: targets.Catalogue{programs.Target()}}
 	if os.Getenv(envStarted) != "" {
 		a.program = suggest.StartedBy(os.Args[0], "")
 	}

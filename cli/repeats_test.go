@@ -30,7 +30,7 @@ func warningsOf(a *app, cmd *cobra.Command, flags ...string) (warnings string, o
 func twoValues(f *pflag.Flag) (first, second string) {
 	if own, ok := f.Value.(*targetFlag); ok && own.Flag.Type == "enum" {
 		return own.Values[0], own.Values[1]
-	} else if ok && own.Flag.Type != "bool" {
+	} else if ok && own.Flag.Type != "bool" && own.Flag.Type != "text" {
 		return own.Min, own.Max
 	}
 	values := map[string][2]string{"bool": {"false", "true"}, "duration": {"7s", "8s"}, "shard": {"1/2", "2/2"}}

@@ -62,6 +62,7 @@ type app struct {
 	sabotage       sim.Sabotage      // makes simulated faults fail silently, to test that torture notices; "" outside of tests
 	targets        targets.Catalogue // targets of this program that the simulator can run
 	systems        targets.Catalogue // its real systems
+	programs       targets.Catalogue // the target of --bin, unless a user's target has its name
 	subcommands    subcommands
 
 	ofSettings *secret.Set       // the secrets of a run or a hunt, once its system is read
@@ -124,13 +125,16 @@ func (a *app) execute() (code int) {
 			code = exitFailed
 		}
 	}()
+	if err := a.translateMaelstrom(); err != nil {
+		return exitCode(err, a.stderr)
+	}
 	if !internalCommand(a.args) && !asksForHelp(a.args) {
 		jobfiles.RemoveOlder(a.args)
 	}
 	a.separateSystems()
 	root := newTopLevel(a)
 	a.subcommands.addFor(root, a.args)
-	args := joinSwitches(a.args, a.catalogue())
+	args := joinSwitches(a.withProgramTarget(root, a.args), a.catalogue())
 	root.SetArgs(args)
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { a.noteRepeats(cmd, args) }
 	root.SetOut(a.stdout)
@@ -189,7 +193,7 @@ Easily confused:
 	help.Commands(root, "Test a system", newRunCommand(a), newHuntCommand(a), newWorkloadsCommand(a), newTargetsCommand(a), newDoctorCommand(a))
 	help.Commands(root, "Study the results", newListCommand(a), newServeCommand(a), newReplayCommand(a), newShrinkCommand(a), newCheckCommand(a))
 	root.AddCommand(newBenchCommand(a), newCleanCommand(a), newConvertCommand(a), newExploreCommand(a), newFindingsCommand(a), newGenCommand(a),
-		newMatrixCommand(a), newMergeCommand(a), newPruneCommand(a), newReproduceCommand(a), newSelftestCommand(a), newShareCommand(a))
+		newMaelstromCommand(), newMatrixCommand(a), newMergeCommand(a), newPruneCommand(a), newReproduceCommand(a), newSelftestCommand(a), newShareCommand(a))
 	root.SetHelpCommand(a.newHelpCommand(root))
 	root.InitDefaultHelpCmd()
 	root.SuggestionsMinimumDistance = 2

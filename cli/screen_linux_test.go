@@ -244,6 +244,7 @@ func TestEveryCommandFitsTheTerminal(t *testing.T) {
 		{exitValid, "workloads"},
 		{exitValid, "workloads watch"},
 		{exitValid, "findings"},
+		{exitInvalid, "maelstrom test -w echo --node-count 1 --bin /bin/cat"},
 		{exitValid, "help timing"},
 	} {
 		covered[strings.Fields(c.line)[0]] = true

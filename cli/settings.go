@@ -36,6 +36,11 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 		if err != nil {
 			return err
 		}
+		if form.Target.Programs {
+			if s, err = forProgram(s, form.Target); err != nil {
+				return err
+			}
+		}
 		if s.DryRun {
 			return a.dryRun(cmd.Context(), form, s)
 		}

@@ -52,7 +52,7 @@ func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added target
 // targetFlagUsage returns the description of a target's flag, with the values that it takes.
 func targetFlagUsage(f targets.Flag) string {
 	switch {
-	case f.Type == "bool":
+	case f.Type == "bool", f.Type == "text":
 		return f.Doc
 	case f.Type == "enum":
 		return f.Doc + "; " + f.Takes()
@@ -123,7 +123,9 @@ type targetFlag struct {
 }
 
 func (f *targetFlag) String() string { return f.value }
-func (f *targetFlag) Type() string   { return strings.Replace(f.Flag.Type, "enum", "string", 1) }
+func (f *targetFlag) Type() string {
+	return strings.NewReplacer("enum", "string", "text", "string").Replace(f.Flag.Type)
+}
 
 // Set parses and checks s. An invalid s leaves the value unchanged.
 func (f *targetFlag) Set(s string) (err error) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/internal/worlds/programs"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )
@@ -20,11 +21,12 @@ func writeTargets(_ *testing.T, p *page) {
 * A permitted anomaly is listed in the report, and leaves the run valid.
 * '--bug NAME' plants a bug. 'torture selftest' verifies that each bug is found, by one of the listed anomalies.`)
 	var index []row
-	for _, t := range catalogue() {
+	all := append(catalogue(), programs.Target())
+	for _, t := range all {
 		index = append(index, row{links("", t.Name), inline(t.Doc)})
 	}
 	p.table(row{"Target", "Description"}, index)
-	for _, t := range catalogue() {
+	for _, t := range all {
 		p.text("## %s\n\n%s\n\nSource: %s", t.Name, inline(t.Doc), t.Source)
 		writeRoles(p, t)
 		writeFlags(p, t)

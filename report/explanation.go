@@ -77,7 +77,7 @@ func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	if modelsClock(in.History) {
 		sentences = append(sentences, story.Sentence{Text: clockCaveat})
 	}
-	return escaped(sentences)
+	return escaped(append(sentences, aboutProgram(in, anomalies)...))
 }
 
 // escaped changes the sentences so that they have no control characters, and returns them.

@@ -72,6 +72,7 @@ func (t text) footer() {
 		}
 	}
 	t.rows("events", t.in.Reached)
+	t.rows("figures", programFigures(t.in))
 	checked := t.screen().Abridge(t.in.Result.Checked)
 	if t.in.Result.Verdict != checker.Valid { // the reasons for the verdict need the room
 		checked = wrap(checked, textWidth)

@@ -26,10 +26,10 @@ func (p Place) can() worldkind.Traits {
 
 // Repeatable reports whether a manifest and its schedule decide the whole history of a run in p.
 // Only such a run can be shrunk by Shrink, or compared with its replay.
-func (p Place) Repeatable() bool { return p.can().Repeatable }
+func (p Place) Repeatable() bool { return p.can().Repeatable && !p.paced }
 
-// InProcess reports whether the nodes of p run inside this process. They then write no logs or other
-// files, need no engine, and leave nothing behind if the process dies.
+// InProcess reports whether the nodes of p run inside this process, or as its children with --bin. They then
+// need no engine, and leave nothing behind if the process dies.
 func (p Place) InProcess() bool { return p.can().InProcess }
 
 // realSyncMax is the longest time of a sync at a real system. It lasts through the recovery, in which nodes must answer in time.

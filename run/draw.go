@@ -32,6 +32,9 @@ func Draw(t targets.Target, m store.Manifest) store.Manifest {
 	if !slices.ContainsFunc(m.Nemesis, faultkind.Cuts) { // a drawn run applies groups of nodes only to partitions
 		m.Aim = cmp.Or(nemesis.ExplicitAim(m.Aim, m.Nemesis), m.Aim)
 	}
+	if t.Programs {
+		return d.forProgram(m)
+	}
 	if m.Bug == "" {
 		m.Workload = d.workload(m)
 		m.Flags = d.cast(m)

@@ -12,6 +12,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/loadend"
+	"github.com/torture-harness/torture/internal/data/misconduct"
 	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/workloads/canary"
 )
@@ -94,7 +95,7 @@ type loop struct {
 
 // endings are the records with which a world ends a run because of a node's misbehaviour.
 // Operations in flight stay open.
-var endings = []string{histories.StormRecord, histories.LivelockRecord}
+var endings = []string{histories.StormRecord, histories.LivelockRecord, misconduct.Record}
 
 func (l *loop) step(ctx context.Context) (done bool, err error) {
 	if l.over {

@@ -46,6 +46,8 @@ type Place struct {
 	// Play takes the place of Launch and Loop in a world that needs no generator, since the
 	// manifest has all its steps. It passes each op to record. It is nil for other worlds.
 	Play func(ctx context.Context, tr *Trial, record func(histories.Op) error) error
+
+	paced bool // the simulator waits for programs that run in real time
 }
 
 // Setting is what a world needs from its caller.
@@ -64,7 +66,7 @@ func Simulator() Place {
 	return Place{
 		Name: w.Name, Title: w.Title, Exact: w.Repeatable, Kinds: sim.Kinds(),
 		Timeout: time.Second, Interval: 1500 * time.Millisecond, TimeLimit: simulated,
-		Launch: func(_ context.Context, tr *Trial, _ Setting) (World, error) { return tr.Simulated(), nil },
+		Launch: func(ctx context.Context, tr *Trial, s Setting) (World, error) { return tr.simulation(ctx, s.Dir) },
 	}
 }
 

@@ -5,9 +5,22 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/nemesis"
 )
+
+// scheduledFields returns those further fields of an invocation that its replay needs. Without its mark, a provisional
+// read would count as overdue.
+func scheduledFields(op histories.Op) map[string]json.RawMessage {
+	kept := histories.Op{Ext: sequence.Ext(op)}
+	for _, mark := range []string{catchup.Overdue, catchup.Arriving} {
+		if value := op.Ext[mark]; value != nil {
+			kept = catchup.With(kept, mark, string(value) == "true")
+		}
+	}
+	return kept.Ext
+}
 
 // Schedule returns the invocations of a history, for a replay. If a fault crashed a
 // node at a chosen point, its operation also names the crash point, so that the replay crashes
@@ -19,7 +32,7 @@ func Schedule(h histories.History) []histories.Op {
 		switch {
 		case nemesis.Cause(op) != "":
 		case op.Type == histories.Invoke:
-			op.Ext, op.Lamport = sequence.Ext(op), 0
+			op.Ext, op.Lamport = scheduledFields(op), 0
 			ops = append(ops, pinPoint(h, i, op))
 		case op.F == histories.CrashRecord && !op.Process.Client():
 			d, err := histories.Decode[histories.Crash](op)

@@ -49,6 +49,9 @@ func Shrink(ctx context.Context, tr *Trial, h histories.History, r checker.Resul
 	if h.Len() > 0 {
 		end = h.At(h.Len() - 1).Time
 	}
+	if s.trials, s.partsMax = 1, 19; tr.Manifest.Program != nil {
+		s.trials, s.partsMax = uncertainTrials, programPartsMax
+	}
 	if !s.fails(script, end) {
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("time ran out before the first replay of seed %d had ended: %w", tr.Manifest.Seed, ctx.Err())
@@ -58,6 +61,9 @@ func Shrink(ctx context.Context, tr *Trial, h histories.History, r checker.Resul
 	s.premises = premisesOf(s.best)
 	inherent := s.control(script, end)
 	s.provoked = slices.DeleteFunc(slices.Clone(s.kinds), func(kind string) bool { return slices.Contains(inherent, kind) })
+	if tr.Manifest.Program != nil {
+		s.beginWithGuesses(tr.Place.Repeatable())
+	}
 	s.calm()
 	s.minimize()
 	for s.best.size() > readable && s.best.Faults > 0 && ctx.Err() == nil {
@@ -134,7 +140,9 @@ type shrinker struct {
 	progress func(*Shrunk)
 	best     *Shrunk // the smallest since the search last began with the whole schedule
 	smallest *Shrunk
-	reseed   bool // tries may use other seeds
+	reseed   bool           // tries may use other seeds
+	trials   int            // how often a schedule is played before it counts as passed
+	partsMax histories.Time // closeGap shortens a pause by no less than one in so many parts
 	tries    int
 	last     string // verdict or error of the last try
 }
@@ -158,6 +166,15 @@ func (s *shrinker) minimize() {
 // fails plays script until end, and reports whether it fails in the same way. If so,
 // script becomes s.best.
 func (s *shrinker) fails(script []histories.Op, end histories.Time) bool {
+	for range s.trials {
+		if s.failsOnce(script, end) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *shrinker) failsOnce(script []histories.Op, end histories.Time) bool {
 	if s.ctx.Err() != nil || !s.premises.allow(script) {
 		return false
 	}
@@ -389,7 +406,7 @@ func (s *shrinker) closeGap(i int) bool {
 	if gap < histories.Time(500*time.Millisecond) || amongFinal {
 		return false
 	}
-	for part := histories.Time(2); part < 20; part++ {
+	for part := histories.Time(2); part <= s.partsMax; part++ {
 		script := slices.Clone(s.script())
 		for k := i; k < len(script); k++ {
 			script[k].Time -= gap / part

@@ -7,6 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/timeline"
 )
 
@@ -17,6 +18,7 @@ type premises struct {
 	planned  time.Duration // least pause before the final operations in a schedule
 	observed time.Duration // the same in a history, where earlier operations can delay later ones
 	clients  bool          // the run has operations of clients
+	overdue  time.Duration // the pause before the first read that is overdue, or 0
 	setUp    []request     // see setUpOf
 	closing  []request     // final operations that may change the state, such as a flush or a drain
 }
@@ -39,7 +41,7 @@ func isFinal(op histories.Op) bool { return op.Final }
 func premisesOf(whole *Shrunk) premises {
 	recovery := whole.Manifest.Recovery
 	p := premises{recovery: recovery, clients: whole.Ops > 0, setUp: setUpOf(whole.Script)}
-	p.planned = min(recovery, plannedPause(whole.Script))
+	p.planned, p.overdue = min(recovery, plannedPause(whole.Script)), pauseBefore(whole.Script, catchup.Late)
 	// Cures and answers take a little more or less time in each try.
 	p.observed = min(recovery, observedPause(whole.History)) * 9 / 10
 	for _, op := range whole.Script {
@@ -75,6 +77,9 @@ func (p premises) allow(script []histories.Op) bool {
 	if slices.ContainsFunc(script, isFinal) && (plannedPause(script) < p.planned || !hasAll(script, p.closing)) {
 		return false
 	}
+	if slices.ContainsFunc(script, catchup.Late) && pauseBefore(script, catchup.Late) < p.overdue {
+		return false
+	}
 	return hasAll(script, p.setUp)
 }
 
@@ -104,13 +109,18 @@ func hasAll(script []histories.Op, wanted []request) bool {
 }
 
 // plannedPause returns the pause before the first final operation of script, or 0 if it has none.
-func plannedPause(script []histories.Op) time.Duration {
+func plannedPause(script []histories.Op) time.Duration { return pauseBefore(script, isFinal) }
+
+// pauseBefore returns the time from the last operation of the load or of a fault to the first one that matches, or 0 if none does.
+func pauseBefore(script []histories.Op, matches func(histories.Op) bool) time.Duration {
 	before := histories.Time(0)
 	for _, op := range script {
-		if op.Final {
+		if matches(op) {
 			return (op.Time - before).Duration()
 		}
-		before = op.Time
+		if !op.Final {
+			before = op.Time
+		}
 	}
 	return 0
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/judge/recovery"
+	"github.com/torture-harness/torture/internal/worlds/programs"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/sim"
@@ -90,6 +91,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 		tr.kinds = append(tr.kinds, k)
 	}
 	errs = append(errs, place.unsupported(m, script)...)
+	errs = append(errs, tr.checkProgram())
 	if m.Quiet > 0 && m.Quiet >= m.TimeLimit {
 		wrong("--quiet-time %v leaves clients no time to work: want less than --time-limit (%v)", m.Quiet, m.TimeLimit)
 	}
@@ -168,6 +170,7 @@ func (tr *Trial) complete() store.Manifest {
 	m.Flags = t.FlagsApart(m.Latency, m.Bug, m.Flags)
 	p := tr.Place
 	m.World = p.Name
+	tr.completeProgram()
 	defaults(&m.Nodes, t.Size())
 	wait := timeout(t, *m, p)
 	if i := slices.Index(t.WorkloadNames(), m.Workload); i >= 0 {
@@ -331,7 +334,10 @@ func (tr *Trial) Params() targets.Params { return tr.params }
 func (tr *Trial) Options() node.Options { return tr.params.Options }
 
 // Simulated returns a new simulated world for the trial.
-func (tr *Trial) Simulated() *sim.World {
+func (tr *Trial) Simulated() *sim.World { return sim.New(tr.simulator()) }
+
+// simulator returns the settings of the trial's simulated world.
+func (tr *Trial) simulator() sim.Config {
 	cfg := sim.Config{
 		Seed: tr.Manifest.Seed, Nodes: tr.Nodes, Roles: tr.Cast.Roles(), New: tr.Node, Messages: tr.Target.Messages,
 		Timeout: tr.Manifest.Timeout, Service: tr.Manifest.ServiceTime, Sync: tr.Manifest.SyncTime, Primary: tr.Target.Primary,
@@ -344,17 +350,21 @@ func (tr *Trial) Simulated() *sim.World {
 	if c := tr.Manifest.Conditions; c != nil {
 		cfg.Conditions = *c
 	}
-	return sim.New(cfg)
+	return cfg
 }
 
 // Simulate runs the trial in the simulator and judges it. An error means that torture
 // failed, or that a node broke the contract of package node; the history up to then is
 // returned with it. Only one simulation may run at a time in a process.
-func (tr *Trial) Simulate(ctx context.Context) (histories.History, checker.Result, error) {
-	w := tr.Simulated()
-	defer w.Close()
+func (tr *Trial) Simulate(ctx context.Context) (_ histories.History, _ checker.Result, err error) {
 	var b histories.Builder
-	err := Loop(ctx, tr.Plan(w.Now()), w, b.Add)
+	programs.Drive(tr.Manifest.Program, func() {
+		var w World
+		if w, err = tr.simulation(ctx, ""); err == nil {
+			defer w.Close()
+			err = Loop(ctx, tr.Plan(w.Now()), w, b.Add)
+		}
+	})
 	h := b.History()
 	if err != nil {
 		return h, checker.Result{}, fmt.Errorf("seed %d: %w", tr.Manifest.Seed, err)

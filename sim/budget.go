@@ -30,8 +30,8 @@ type budget struct {
 	kinds  map[string]int // messages by sender and type, once half of max is spent; the largest number shows the cause of a storm
 }
 
-// charge counts a message that m sends. If the budget is exhausted, it stops the world.
-func (w *World) charge(m *machine, body []byte) {
+// charge counts a message that m sends, which takes costs from the budget. If the budget is exhausted, it stops the world.
+func (w *World) charge(m *machine, body []byte, costs int) {
 	m.sent.Messages++
 	if m.sent.Bytes += len(body); m.sent.Messages == sentMax || w.now >= m.recorded.Add(sentEvery) {
 		w.record(m.process, histories.SentRecord, m.sent)
@@ -43,7 +43,6 @@ func (w *World) charge(m *machine, body []byte) {
 	}
 	b.sent.Messages++
 	b.sent.Bytes += len(body)
-	costs := 1 + len(body)/longMax
 	if b.spent += costs; b.spent < b.max/2 {
 		return
 	}

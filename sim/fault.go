@@ -174,6 +174,9 @@ func (w *World) settle() {
 		if m.proc != nil && m.clock.drift != pace {
 			w.rearm(m)
 		}
+		if m.guest != nil && was != m.paused {
+			m.guest.Pause(m.paused)
+		}
 		if was && !m.paused {
 			w.resume(m)
 		}

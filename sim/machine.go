@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/worlds/guest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 )
@@ -21,10 +22,11 @@ type machine struct {
 	index   int32
 	process histories.Process // the process under which the node's records appear in the history
 
-	proc  node.Node // the running node; nil: no process runs
-	env   *node.Env // gives the node access to its clock and disk, and collects the effects that it requests
-	life  uint32    // number of starts so far; events of an earlier life are ignored
-	broke bool      // the node has panicked, and is not started again
+	proc  node.Node  // the running node; nil: no process runs
+	guest guest.Node // proc, if that has a process of its own; else nil
+	env   *node.Env  // gives the node access to its clock and disk, and collects the effects that it requests
+	life  uint32     // number of starts so far; events of an earlier life are ignored
+	broke bool       // the node has panicked, and is not started again
 
 	disk  disk
 	debt  debt
@@ -85,6 +87,7 @@ func (w *World) boot(m *machine) {
 	f := m.nextStart
 	m.proc, m.planned, m.nextStart, m.debt.recorded = w.cfg.New(string(m.id)), nil, nil, false
 	w.planFurther(m)
+	w.welcome(m)
 	m.reqs, m.reqSeq, m.timers = map[uint64]*call{}, 0, map[string]*timer{}
 	m.env = node.NewEnv(node.Host{ID: m.id, Life: int(m.life), Peers: w.ids, Roles: w.cfg.Roles, Codec: w.cfg.Messages, Disk: &m.disk, Rand: m.rand(w)})
 	if m.life > 1 {
@@ -115,6 +118,10 @@ func (m *machine) mark() {
 func (w *World) crash(m *machine, record histories.Crash) {
 	if m.marks {
 		m.mark()
+	}
+	if m.guest != nil {
+		m.guest.Crash()
+		m.guest = nil
 	}
 	waiting := m.inbox
 	m.proc, m.held, m.planned, m.inbox, m.busy, m.free = nil, nil, nil, nil, false, 0
@@ -218,7 +225,7 @@ func (w *World) perform(m *machine, e *node.Effect) {
 	}
 	switch e.Kind {
 	case node.Send:
-		w.charge(m, e.Body)
+		w.charge(m, e.Body, 1+len(e.Body)/longMax)
 		w.send(m.index, w.index[e.To], e.Body)
 	case node.Answer:
 		w.answer(m, e)

@@ -164,6 +164,7 @@ func (w *World) send(from, to int32, body []byte) {
 	if w.tracer != nil {
 		w.traceSend(from, to, body, f.copies, d)
 	}
+	now = now.Add(w.guestLatency(from, to))
 	for i := range f.copies {
 		w.agenda.push(now.Add(f.delay[i]), event{kind: arrive, from: from, to: to, body: body})
 	}

@@ -59,13 +59,7 @@ func (w *World) traceSend(from, to int32, body []byte, copies int, d dice) {
 	t := w.tracer
 	t.sent++
 	t.numbers[parcelOf(from, to, body)] = t.sent
-	text := w.cfg.Messages.Name(body)
-	_ = node.Protect(func() { // the receiver reports a faulty codec
-		if message, err := w.cfg.Messages.Decode(body); err == nil {
-			text = trace.Text(text, message)
-		}
-	})
-	w.traceEvent(trace.Event{Kind: trace.Send, Node: w.names[from], To: w.names[to], Message: t.sent, Text: text})
+	w.traceEvent(trace.Event{Kind: trace.Send, Node: w.names[from], To: w.names[to], Message: t.sent, Text: w.messageText(body)})
 	if copies > 0 {
 		return
 	}
@@ -78,6 +72,17 @@ func (w *World) traceSend(from, to int32, body []byte, copies int, d dice) {
 		drop.Fault = w.faultOnLink(from, to, nemesis.Loss)
 	}
 	w.traceEnd(from, to, body, drop)
+}
+
+// messageText returns the type and the content of an encoded message, for a trace.
+func (w *World) messageText(body []byte) string {
+	text := w.cfg.Messages.Name(body)
+	_ = node.Protect(func() { // the receiver reports a faulty codec
+		if message, err := w.cfg.Messages.Decode(body); err == nil {
+			text = trace.Text(text, message)
+		}
+	})
+	return text
 }
 
 // traceArrival reports a message that a partition or a crash keeps from its receiver.

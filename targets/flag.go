@@ -12,7 +12,7 @@ import (
 type Flag struct {
 	Name    string `json:"name"`
 	Doc     string `json:"doc"`
-	Type    string `json:"type"` // enum, bool, int or duration
+	Type    string `json:"type"` // enum, bool, int, duration or text
 	Default string `json:"default"`
 	// Values are all values of an enum or a bool, the default first. For a number, they
 	// are a selection, since there are too many to try. The command torture hunt, which
@@ -117,6 +117,8 @@ func (f Flag) Takes() string {
 		return fmt.Sprintf("a duration from %s to %s", f.Min, f.Max)
 	case "bool":
 		return "true or false"
+	case "text":
+		return "a text"
 	}
 	return "one of " + strings.Join(f.Values, ", ")
 }

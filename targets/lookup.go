@@ -188,7 +188,7 @@ func (t Target) CheckKinds() error {
 // followed by the target's own. The error names each expression in Logs that does not compile.
 func (t Target) LogPatterns() ([]*regexp.Regexp, error) {
 	patterns := slices.Clone(health.LogPatterns)
-	if t.System != nil { // a healthy etcd, for example, logs its settings for "corrupt-check"
+	if t.System != nil || t.Programs { // a healthy etcd, for example, logs its settings for "corrupt-check"
 		patterns = nil
 	}
 	var errs []error

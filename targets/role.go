@@ -127,10 +127,18 @@ func (t Target) Cast(n int) (c Cast, err error) {
 			count += n - t.Size()
 		}
 		for range count {
-			c = append(c, Part{fmt.Sprintf("n%d", len(c)+1), r.Name})
+			c = append(c, Part{t.nodeName(len(c)), r.Name})
 		}
 	}
 	return c, nil
+}
+
+// nodeName returns the name of the node with the index i. Programs for Maelstrom rely on a node n0.
+func (t Target) nodeName(i int) string {
+	if !t.Programs {
+		i++
+	}
+	return fmt.Sprintf("n%d", i)
 }
 
 // parts returns the roles with their default counts, such as "sequencer ×1, member ×4".
@@ -158,7 +166,7 @@ func (t Target) Cluster(n int) nemesis.Cluster {
 	c, err := t.Cast(n)
 	if err != nil {
 		for i := range n {
-			c = append(c, Part{Node: fmt.Sprintf("n%d", i+1)})
+			c = append(c, Part{Node: t.nodeName(i)})
 		}
 	}
 	return nemesis.Cluster{
@@ -243,7 +251,7 @@ func (t Target) CheckRoles() error {
 				wrong("role %s names %q twice in Plays", r.Name, p)
 			}
 		}
-		if r.New == nil && t.System == nil {
+		if r.New == nil && t.System == nil && !t.Programs {
 			wrong("role %s has no New. Set New to a function that returns a node", r.Name)
 		}
 		if r.Count < 1 {

@@ -44,6 +44,10 @@ type Target struct {
 	// Findings are published defects of the System.
 	Findings []Published
 
+	// Programs marks the built-in target of --bin. Its nodes are processes of the user's program, and are named from n0.
+	// Other targets leave it false.
+	Programs bool
+
 	Messages node.Codec // codec of the messages between nodes
 	Traffic  Traffic
 	// Traffics are other limits for clusters whose flags select another algorithm.

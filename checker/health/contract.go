@@ -1,14 +1,17 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/misconduct"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -24,6 +27,7 @@ import (
 //	livelock         {"handler","times"}   a handler that is called again and again
 //	livelock         {"handler"}           a handler that does not return
 //	acted-before-sync {"message","to","key"}  a message or an answer before a necessary sync
+//	program-failed   {"kind","what"}       the program of a node has exited, broken its protocol, or is in a loop
 func Contract() checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		f := checker.Find(declareContract())
@@ -55,6 +59,8 @@ func Contract() checker.Checker {
 				f.Addf("answered-amiss", ops, "op %d: %s answered %s with %s", i, nodeOf(op), asked, report.Why)
 			case histories.UnsyncedRecord:
 				reportUnsynced(f, h.At(i))
+			case misconduct.Record:
+				reportFailure(f, h.At(i))
 			case histories.LivelockRecord:
 				op := h.At(i)
 				f.Addf("livelock", []int{i}, "op %d: %s is in a livelock: %s", i, nodeOf(op), livelock(op.Value))
@@ -104,6 +110,15 @@ func livelock(value json.RawMessage) string {
 		return fmt.Sprintf("%s was called %d times within a second", handler, times)
 	}
 	return handler + " does not return"
+}
+
+// reportFailure reports what a node's program has done wrong, as op says.
+func reportFailure(f *checker.Findings, op histories.Op) {
+	var failure misconduct.Failure
+	if json.Unmarshal(op.Value, &failure) != nil || !slices.Contains(misconduct.Kinds, failure.Kind) {
+		failure.Kind = misconduct.Protocol
+	}
+	f.Addf(failure.Kind, []int{op.Index}, "op %d: %s %s", op.Index, nodeOf(op), cmp.Or(failure.What, "has failed"))
 }
 
 // reportUnsynced reports what a node did before a necessary sync, as op says.

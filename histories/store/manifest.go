@@ -30,6 +30,8 @@ type Manifest struct {
 	Services  []string `json:"services,omitempty"`  // service of each node, if a compose file or an image is the target
 	Writeback string   `json:"writeback,omitempty"` // model of a system's disks in a power loss; "": the run has none
 
+	Program *Program `json:"program,omitempty"` // nil unless the nodes are processes of the user's program, as with --bin
+
 	// Settings are the values of a system's declared settings that were drawn or given. They serve only the
 	// reader, since Flags and system.json have their effect.
 	Settings map[string]string `json:"settings,omitempty"`
@@ -108,6 +110,13 @@ type Manifest struct {
 	Started  time.Time `json:"started"`
 }
 
+// Program describes the program of a simulated run. Its command is the flag bin in Manifest.Flags.
+type Program struct {
+	Files    []string `json:"files,omitempty"`     // the arguments of the command that are files
+	Digest   string   `json:"digest,omitempty"`    // first digits of the SHA-256 of the executable and these files
+	RealTime string   `json:"real-time,omitempty"` // why the program ran in real time; "": it ran in virtual time
+}
+
 // Done is the time at which an injection or a cure was complete in the run from which a
 // schedule was recorded. A replay waits for the same completion before it continues. A
 // fault that was cured several times has several entries.
@@ -150,10 +159,14 @@ func (m Manifest) Extension(h histories.History) time.Duration {
 	return 0
 }
 
-// nodeNames returns the names of the run's nodes: n1, n2, …
+// nodeNames returns the names of the run's nodes: n1, n2, …, or n0, n1, … for a Program.
 func (m Manifest) nodeNames() (names []string) {
+	first := 1
+	if m.Program != nil {
+		first = 0
+	}
 	for i := range m.Nodes {
-		names = append(names, fmt.Sprintf("n%d", i+1))
+		names = append(names, fmt.Sprintf("n%d", first+i))
 	}
 	return names
 }

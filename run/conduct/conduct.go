@@ -24,10 +24,12 @@ import (
 	"github.com/torture-harness/torture/internal/data/logevent"
 	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/data/runname"
 	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/internal/judge/overload"
 	"github.com/torture-harness/torture/internal/runs/hunted"
 	"github.com/torture-harness/torture/internal/runs/ownwork"
+	"github.com/torture-harness/torture/internal/worlds/programs"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/sim"
@@ -74,18 +76,15 @@ type Conductor struct {
 // judged.
 var ErrNotJudged = errors.New("the run was interrupted before its history was checked")
 
-// name returns the name of a run's directory and of its containers. Runs of one seed may
-// begin at the same time on one engine, so that the name has microseconds.
-func name(m store.Manifest) string {
-	return fmt.Sprintf("%s-%s-%s-%d", m.Started.Format("20060102T150405.000000"), m.Target, m.World, m.Seed)
-}
-
 // Do does one run: directory, world, loop, verdict and reports. The history is kept and
 // the world removed in any case. If same is not nil, the run must repeat that history. An
 // error is torture's own failure or ErrNotJudged; there may be an outcome with it.
 func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Outcome, error) {
 	secrets := secretsOf(tr)
 	o, err := c.do(ctx, tr, same, secrets)
+	if refused, ok := err.(*programs.NeedsRealTime); ok {
+		o, err = c.doInRealTime(ctx, tr, refused)
+	}
 	if err == ErrNotJudged || err == ErrInterrupted { // callers compare them
 		return o, err
 	}
@@ -103,7 +102,7 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 	m.Args, m.Revision, m.Build = secrets.Args(c.Args), Revision(), Build()
 	m.Settings = secrets.Variables(m.Settings)
 	if m.ID == "" {
-		m.ID = name(*m)
+		m.ID = runname.At(m.Started, *m)
 	}
 	dir := filepath.Join(c.Store, m.ID)
 	r, err := store.Create(dir, *m)
@@ -134,7 +133,11 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 		ifKilled = fmt.Sprintf("%s clean %s removes the leftovers on the engine, and %s", c.program(), shell.Path(dir), check)
 	}
 	c.leaves(ifKilled)
-	runErr := c.play(ctx, ownwork.Supplied(tr), r, same, log, secrets)
+	var runErr error
+	programs.Drive(m.Program, func() { runErr = c.play(ctx, ownwork.Supplied(tr), r, same, log, secrets) })
+	if refused := new(*programs.NeedsRealTime); errors.As(runErr, refused) {
+		return nil, discard(r, *refused)
+	}
 	removal, recordedWhole := runErr.(removalNote)
 	if recordedWhole {
 		c.say(removal.Error())
@@ -185,8 +188,13 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 	return o, errors.Join(runErr, err)
 }
 
-// prepare verifies the judge of the trial's system, and gets its images. A trial may have neither.
+// prepare finds the trial's program, or verifies the judge of its system and gets the images. A trial may have none of these.
 func (c *Conductor) prepare(ctx context.Context, tr *run.Trial, secrets *secret.Set) error {
+	if p := tr.Manifest.Program; p != nil {
+		present, err := programs.Describe(tr.Options(), *p)
+		tr.Manifest.Program = &present
+		return err
+	}
 	if judge := realsystem.JudgeOf(tr.System); judge != nil {
 		if err := ownwork.VerifyJudge(*judge); err != nil {
 			return err
@@ -291,6 +299,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	dog.stop()
 	closed := c.remove(world, removalFactor*min(patience, time.Hour), r.Dir, log)
 	if closed == nil {
+		logProcessorTime(log, world)
 		return err
 	}
 	log.Info("the world is not taken down as it should be", zap.Error(closed))

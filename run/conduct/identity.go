@@ -13,7 +13,8 @@ type Identity struct {
 	Of     string // directory of the original run
 	Build  string // the Build that recorded it
 	Want   histories.History
-	Whole  bool // Want is complete; false if the original was cut short
+	Whole  bool   // Want is complete; false if the original was cut short
+	cause  string // why the histories may differ although the build is the same; "": they must not
 	next   int
 	differ string // the first difference; "": none so far
 }
@@ -60,7 +61,7 @@ func clipped(line []byte) string {
 // Another build may well produce another history, since its nodes may have changed.
 func (d *Identity) verify() error {
 	d.end()
-	if d.differ == "" || d.Build == "" || d.Build != Build() {
+	if d.differ == "" || d.cause != "" || d.Build == "" || d.Build != Build() {
 		return nil
 	}
 	return fmt.Errorf("the replay differs from the run %s: %s\n%s", d.Of, d.differ, Impure)
@@ -71,16 +72,21 @@ type Repetition struct {
 	Of        string `json:"of"`
 	Identical bool   `json:"identical"`
 	Differs   string `json:"differs,omitempty"` // the first difference
+
+	cause string // see Identity
 }
 
 func (d *Identity) result() *Repetition {
-	return &Repetition{Of: d.Of, Identical: d.differ == "", Differs: d.differ}
+	return &Repetition{Of: d.Of, Identical: d.differ == "", Differs: d.differ, cause: d.cause}
 }
 
 // Note returns a line about r for the terminal.
 func (r *Repetition) Note() string {
 	if r.Identical {
 		return "the history is identical to that of " + r.Of + ", event by event"
+	}
+	if r.cause != "" {
+		return "the history differs from that of " + r.Of + ", since " + r.cause
 	}
 	return "the history differs from that of " + r.Of + ", which another build of torture recorded: " + r.Differs
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // nodeLogs searches the nodes' logs for the patterns of fatal errors. It reads the files itself,
-// since checkers read no files. Simulated nodes have no logs.
+// since checkers read no files. Simulated nodes have no logs to search.
 func nodeLogs(dir string, tr *run.Trial, h histories.History) checker.Checker {
 	var found []checker.Anomaly
 	var unreadable error

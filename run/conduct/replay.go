@@ -102,6 +102,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	if err == nil && !info.IsDir() && !moves && r.Trial.Place.Repeatable() {
 		r.recorded = c.recordedElsewhere(path, recorded)
 	}
+	if err == nil && r.Trial.Manifest.Program != nil {
+		err = r.recallProgram()
+	}
 	return r, err
 }
 

@@ -40,6 +40,11 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 	if handler := endless(h); handler != "" {
 		return nil, Unfit(fmt.Sprintf("%s ends in a livelock of %s: a smaller part would not end either", dir, handler))
 	}
+	if tr.Manifest.Program != nil {
+		if _, err := c.recall(tr); err != nil {
+			return nil, Unfit(err.Error())
+		}
+	}
 	if show == nil {
 		show = func(*run.Shrunk) {}
 	}
@@ -53,12 +58,16 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 	case err != nil && ctx.Err() != nil:
 		c.say("interrupted before any smaller failing run was found")
 		return nil, ErrInterrupted
+	case err != nil && tr.Manifest.Program != nil:
+		return nil, Unfit(fmt.Sprintf("%s cannot be shrunk: %v. The program may have changed, or its anomaly may be too rare", dir, err))
 	case err != nil && tr.Manifest.Build != Build() && working.Err() == nil:
 		return nil, Unfit(fmt.Sprintf("%s was recorded by another build of torture, and does not fail in the same way in this one: shrink it with that build, or find the anomaly anew by %s (%v)", dir, c.hunting(tr.Manifest), err))
 	case err != nil:
 		return nil, err
 	case ctx.Err() != nil:
 		c.say("interrupted: an even smaller run that fails may exist")
+	case working.Err() != nil:
+		c.say(fmt.Sprintf("the search has reached its time limit of %v: shrinking its result may give a smaller run", limit))
 	}
 	tries := "1 try"
 	if s.Tries != 1 {
@@ -73,7 +82,7 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 	}
 	beside := *c
 	beside.Store, beside.traces = filepath.Dir(filepath.Clean(dir)), true
-	o, err := beside.Do(context.WithoutCancel(ctx), small, nil)
+	o, err := beside.doUntilInvalid(context.WithoutCancel(ctx), small)
 	c.Stuck = c.Stuck || beside.Stuck
 	return o, err
 }

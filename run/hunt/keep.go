@@ -35,7 +35,7 @@ type Kept struct {
 	seed  uint64
 }
 
-// Keep repeats a seed and stores it as a run, even if ctx has ended. It sets s.Run to the
+// Keep repeats a seed and stores it as a run, unless it has one, even if ctx has ended. It sets s.Run to the
 // run's directory, and s.Error if the repetition gave another history.
 func (k *Keeper) Keep(ctx context.Context, s *Seed) {
 	kept := k.again(context.WithoutCancel(ctx), s)
@@ -48,6 +48,9 @@ func (k *Keeper) Keep(ctx context.Context, s *Seed) {
 }
 
 func (k *Keeper) again(ctx context.Context, s *Seed) *Kept {
+	if s.Run != "" {
+		return k.stored(s)
+	}
 	tr, err := k.Conductor.Trial(k.Target, s.Manifest, nil)
 	kept := &Kept{Trial: tr, Err: err, seed: s.Seed}
 	if err != nil {
@@ -68,6 +71,15 @@ func (k *Keeper) again(ctx context.Context, s *Seed) *Kept {
 			s.Error += fmt.Sprintf(". To see where they differ: %s", k.Twice(s.Seed))
 		}
 		s.Error += "\n" + conduct.Impure
+	}
+	return kept
+}
+
+// stored returns the run that the worker of a seed has stored itself.
+func (k *Keeper) stored(s *Seed) *Kept {
+	kept := &Kept{seed: s.Seed}
+	if kept.Trial, _, kept.Err = k.Conductor.Open(s.Run); kept.Err == nil {
+		kept.Run, kept.Err = k.outcomeIn(s.Run)
 	}
 	return kept
 }
@@ -98,14 +110,19 @@ func (k *Keeper) elsewhere(ctx context.Context, r Request) (*conduct.Outcome, er
 	if err != nil {
 		return nil, err
 	}
+	return k.outcomeIn(res.Run)
+}
+
+// outcomeIn returns the outcome of the run in dir, with its history.
+func (k *Keeper) outcomeIn(dir string) (*conduct.Outcome, error) {
 	o := new(conduct.Outcome)
-	b, err := os.ReadFile(store.Dir(res.Run).Path(store.ResultName))
+	b, err := os.ReadFile(store.Dir(dir).Path(store.ResultName))
 	if err == nil {
 		err = json.Unmarshal(b, o)
 	}
 	if err == nil {
 		var opened *store.Opened
-		if opened, err = k.Conductor.Limits.Open(res.Run); err == nil {
+		if opened, err = k.Conductor.Limits.Open(dir); err == nil {
 			o.History = opened.History
 		}
 	}

@@ -236,6 +236,9 @@ func conducted(ctx context.Context, c *conduct.Conductor, tr *run.Trial, request
 	if res.Stuck = keeper.Stuck; o != nil {
 		res.judged(tr, request.columns(c.Targets), o.History, o.Result)
 		res.Run = o.Run
+		if n := o.History.Len(); n > 0 && tr.Manifest.Program != nil { // a hunt of a program stores each run, and sums these
+			res.Ops, res.Virtual = n, o.History.Time(n-1).Duration()
+		}
 		res.compared(ctx, tr, request, o.History)
 	}
 	return res

@@ -255,7 +255,10 @@ func (t *Tally) String() string {
 			fmt.Fprintf(&b, "; %s (%.1f per minute)", plural.Count(t.Faults, "verified fault"), float64(t.Faults)/t.Elapsed.Minutes())
 		}
 	default:
-		fmt.Fprintf(&b, "; %.1f seeds/s, %.0f simulated seconds per second, %.0f simulator steps/s", float64(t.Seeds)/s, t.Virtual.Seconds()/s, float64(t.Steps)/s)
+		fmt.Fprintf(&b, "; %.1f seeds/s, %.0f simulated seconds per second", float64(t.Seeds)/s, t.Virtual.Seconds()/s)
+		if t.Steps > 0 {
+			fmt.Fprintf(&b, ", %.0f simulator steps/s", float64(t.Steps)/s)
+		}
 	}
 	cut := ""
 	switch {

@@ -69,6 +69,9 @@ func (e *Simulator) Equip(ctx context.Context, h *hunt.Hunt) {
 	search := e.campaign.Spec.Search
 	h.Target, h.Workers = e.target, hunt.Workers{Count: e.Capacity(), Start: e.Start}
 	h.Twice, h.SeedLimit, h.Longer = search.Twice, search.SeedLimit, "raise --seed-limit"
+	if e.target.Programs {
+		e.equipForProgram(h)
+	}
 	h.Keep = func(s *hunt.Seed) {
 		e.Keeping()
 		e.keeper.Keep(ctx, s)

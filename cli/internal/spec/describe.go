@@ -40,6 +40,9 @@ func adaptWorld(f *Flag, c Form) {
 	if c.real() {
 		f.initial = worldkind.ForImages().Name
 	}
+	if c.Target.Programs {
+		f.initial, f.Choices, f.Usage = run.Simulator().Name, nil, "where nodes run: only sim"
+	}
 }
 
 func adaptTimeLimit(f *Flag, c Form) {
@@ -66,6 +69,8 @@ func adaptWorkload(f *Flag, c Form) {
 	f.Choices, f.General = c.Target.WorkloadNames(), GeneralWorkload
 	f.Usage = "what clients do: " + strings.Join(f.Choices, ", ")
 	switch {
+	case c.Target.Programs:
+		f.Usage += " (required)"
 	case c.Command == Hunt:
 		f.Usage += " (default: that of --bug, else random)"
 		f.General = "what clients do, such as register; in containers you can list several, and each run picks one"
@@ -110,6 +115,9 @@ func adaptNemesis(f *Flag, c Form) {
 	if c.Own {
 		f.initial = OwnFaults
 	}
+	if c.Target.Programs {
+		f.initial = map[string]string{Run: "none", Hunt: string(nemesis.Partition)}[c.Command]
+	}
 }
 
 func adaptBug(f *Flag, c Form) {
@@ -134,6 +142,9 @@ func adaptTrigger(f *Flag, c Form) {
 
 func adaptClients(f *Flag, c Form) {
 	f.General = "concurrent clients (default: two for each node, more in some workloads)"
+	if c.Target.Programs {
+		f.Usage = "concurrent clients (default: five for each node)"
+	}
 	if c.real() {
 		f.Usage = f.General
 	}
@@ -145,12 +156,18 @@ func adaptRate(f *Flag, c Form) {
 	if c.real() {
 		f.shown = ofReal
 	}
+	if c.Target.Programs {
+		f.shown = "10 to 100, by workload"
+	}
 }
 
 func adaptTimeout(f *Flag, c Form) {
 	f.General = "timeout of a client operation (default 2s for real systems and your own; for other targets 5s in containers, 1s in sim)"
 	if c.real() {
 		f.Usage = "timeout of a client operation (default: the system's own)"
+	}
+	if c.Target.Programs {
+		f.Usage = "timeout of a client operation (default 5s)"
 	}
 }
 

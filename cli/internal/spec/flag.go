@@ -47,21 +47,22 @@ const (
 type trait uint
 
 const (
-	runOnly       trait = 1 << iota // hunt lacks it
-	huntOnly                        // run lacks it
-	realOnly                        // only real systems have it
-	ownOnly                         // only a user's system has it
-	hiddenForReal                   // the help of a real system leaves it out
-	yields                          // a target with its own flag of this name lacks it, even if that is an enum
-	absent                          // set by adapt: the form lacks it
-	common                          // see Flag.Common
-	positive                        // 0 is refused, since it stands for the default
-	private                         // it may hold a password, so a Job's annotation leaves it out
-	injects                         // it concerns faults, so --at excludes it
-	starts                          // it concerns the start of nodes, so --at excludes it
-	drawsFaults                     // --schedule excludes it
-	drawsOps                        // --generator excludes it
-	declares                        // --compose excludes it
+	runOnly        trait = 1 << iota // hunt lacks it
+	huntOnly                         // run lacks it
+	realOnly                         // only real systems have it
+	ownOnly                          // only a user's system has it
+	hiddenForReal                    // the help of a real system leaves it out
+	notForPrograms                   // the target of --bin lacks it
+	yields                           // a target with its own flag of this name lacks it, even if that is an enum
+	absent                           // set by adapt: the form lacks it
+	common                           // see Flag.Common
+	positive                         // 0 is refused, since it stands for the default
+	private                          // it may hold a password, so a Job's annotation leaves it out
+	injects                          // it concerns faults, so --at excludes it
+	starts                           // it concerns the start of nodes, so --at excludes it
+	drawsFaults                      // --schedule excludes it
+	drawsOps                         // --generator excludes it
+	declares                         // --compose excludes it
 )
 
 func (f Flag) has(t trait) bool { return f.traits&t != 0 }
@@ -123,7 +124,7 @@ func (c Form) Flags() (flags []Flag) {
 		switch {
 		case f.has(absent):
 		case f.has(runOnly) && c.Command != Run, f.has(huntOnly) && c.Command != Hunt:
-		case f.has(realOnly) && !c.real(), f.has(ownOnly) && !c.Own:
+		case f.has(realOnly) && !c.real(), f.has(ownOnly) && !c.Own, f.has(notForPrograms) && c.Target.Programs:
 		case f.has(yields) && c.targetHas(f.Name), f.scope == ofJob && !offersPods:
 		default:
 			flags = append(flags, f)

@@ -16,6 +16,7 @@ import (
 const (
 	HeartbeatDefault = 30 * time.Second // time between two lines of progress
 	PodsDefault      = 8
+	ProgramSeedLimit = 10 * time.Minute // default of --seed-limit with --bin, whose runs may take place in real time
 )
 
 // table has all flags of run and hunt, except for those that a target declares. A row without a scope
@@ -44,7 +45,7 @@ var table = slices.Concat(
 		traits: injects | drawsFaults, initial: "all", List: true, adapt: adaptNemesis,
 	}, {
 		Name: "bug", field: func(s *Spec) any { return &s.Base.Bug },
-		traits: hiddenForReal, adapt: adaptBug,
+		traits: hiddenForReal | notForPrograms, adapt: adaptBug,
 	}, {
 		Name: "seed", field: func(s *Spec) any { return &s.Seed },
 		traits: runOnly,
@@ -97,10 +98,10 @@ var table = slices.Concat(
 	}, {
 		Name: "seed-limit", field: func(s *Spec) any { return &s.Search.SeedLimit },
 		scope: ofSearch, traits: huntOnly | positive,
-		Usage: "wall-clock timeout of each run (default 1m; no limit in containers)",
+		Usage: "wall-clock timeout of each run (default 1m; 10m with --bin; no limit in containers)",
 	}, {
 		Name: "twice", field: func(s *Spec) any { return &s.Search.Twice },
-		scope: ofSearch, traits: huntOnly | hiddenForReal, initial: "50",
+		scope: ofSearch, traits: huntOnly | hiddenForReal | notForPrograms, initial: "50",
 		Usage: "check determinism by simulating every Nth seed twice; 0 disables the check",
 	}, {
 		Name: "heartbeat", field: func(s *Spec) any { return &s.Search.Heartbeat },

@@ -11,7 +11,7 @@ const (
 	variables = `(?:\w+=(?:'[^']*'|[^ ]*) )*`
 	program   = `(?:go run )?(?:torture|'[^']*'|\.\.?|[^ ]*[/\\][^ ]*[^ ,;:.])`
 	verbs     = `run|hunt|check|replay|targets|shrink|merge|explore|selftest|bench|matrix|list|serve|share|prune|convert|gen|` +
-		`doctor|clean|workloads|findings|reproduce|completion|help`
+		`doctor|clean|workloads|findings|reproduce|maelstrom|completion|help`
 	others = `kubectl (?:apply|config|delete)|docker (?:buildx|compose|context|login|pull|run)|sudo \w+|go build`
 )
 

@@ -5,6 +5,8 @@ package worldkind
 import (
 	"slices"
 	"time"
+
+	"github.com/torture-harness/torture/histories/store"
 )
 
 // Traits describe one kind of world. A world has only the abilities that its row names.
@@ -85,6 +87,13 @@ var All = []Traits{Simulator, Containers, Running, Exploration}
 // Named returns the traits of the world with a name. An unknown name, such as that of a user's world, has none.
 func Named(name string) Traits {
 	return first(func(w Traits) bool { return w.Name == name })
+}
+
+// Of returns the traits of the world of the run m. The simulator is not repeatable while a program runs in real time.
+func Of(m store.Manifest) Traits {
+	w := Named(m.World)
+	w.Repeatable = w.Repeatable && (m.Program == nil || m.Program.RealTime == "")
+	return w
 }
 
 // ForImages returns the world in which a real system runs by default.

@@ -91,6 +91,7 @@ func (l *ledger) writeSteps(c histories.Span) {
 // readSteps adds the reads and the polls of a successful transaction.
 func (l *ledger) readSteps(c histories.Span) {
 	polled := func(key, pairs []byte) {
+		l.polled = true
 		var messages [][]byte
 		passed := timeline.Period[int]{From: histories.Never}
 		for _, pair := range elementsOf(pairs) {

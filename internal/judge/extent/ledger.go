@@ -24,6 +24,7 @@ type ledger struct {
 	elements []*element
 
 	returned, recognized bool // reads have returned some value, and some value of a write
+	polled               bool // some poll has succeeded
 
 	everywhere Damage            // the elements that no node has
 	atNode     map[string]Damage // the elements that a node lacks, although another has them
@@ -151,6 +152,9 @@ func (l *ledger) consume(key []byte, values [][]byte, call histories.Span, exhau
 // settle compares the elements with the last reads, measures the losses, and returns l.
 func (l *ledger) settle(line *timeline.Timeline) *ledger {
 	if l.returned && !l.recognized { // the reads have another form than the writes, such as rows of a table
+		return l
+	}
+	if l.unit == Messages && !l.polled { // as in a shrunk run; no message is then missing from the polls
 		return l
 	}
 	var owed []*element

@@ -10,6 +10,9 @@ var contract = []Kind{
 	kind("answered-twice", "a node must answer a request at most once"),
 	kind("answered-unasked", "a node may only answer requests that it has received"),
 	kind("answered-amiss", "an answer must belong to the operation that its client invoked"),
+	kind("program-exit", "a node's program must run until the end of the test").note("Only with `--bin`."),
+	kind("protocol-violation", "a node's program must answer init, and write only messages to stdout, to parties that exist").note("Only with `--bin`."),
+	kind("malformed-reply", "a reply must have the type and the fields that its request demands").note("Only with `--bin`."),
 	kind("acted-before-sync", "a node must sync its writes, also those from before a kill, before it sends a message or answers a client").note("Only in the simulator, for targets that declare `WriteAhead`, in runs with `power` faults."),
 }
 

@@ -96,9 +96,13 @@ const foundBy = "Found with torture, a test harness that sends requests to a sys
 
 // introduction returns the sentences that a reader needs for all others.
 func introduction(m store.Manifest) string {
-	names := "n1 is the only node."
+	first, second := "n1", "n2"
+	if m.Program != nil {
+		first, second = "n0", "n1"
+	}
+	names := first + " is the only node."
 	if m.Nodes != 1 {
-		names = "n1, n2, … are the nodes."
+		names = first + ", " + second + ", … are the nodes."
 	}
 	return foundBy + " " + names + " Times count from the start of the test."
 }
@@ -145,7 +149,7 @@ func (r Report) writeFrequency(d *document) {
 
 // isDeterministic reports whether each repetition of the run m has the same history.
 func isDeterministic(m store.Manifest) bool {
-	return worldkind.Named(m.World).Repeatable || m.Explored != nil
+	return worldkind.Of(m).Repeatable || m.Explored != nil
 }
 
 // faultKinds returns the kinds of the faults that began before the anomaly's last op, in the order of their first use.

@@ -68,7 +68,7 @@ func rereadCounter(p targets.Params) gen.Generator {
 }
 
 // checkCounter is the checker counter, for which a final read may lag if it is provisional, or if its node answers a later one.
-// The second rule is for replays, whose reads have no marks.
+// The second rule is for schedules whose reads have no marks.
 func checkCounter(ctx context.Context, h histories.History) checker.Result {
 	var sum int64
 	var finals []histories.Span

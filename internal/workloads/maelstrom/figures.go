@@ -27,6 +27,7 @@ type Traffic struct {
 const (
 	messagesStat     = "messages-per-operation"
 	availabilityStat = "availability"
+	laggedStat       = "final-read-lagged"
 	latencyStat      = "stable-latency-ns" // of the checker set-full
 )
 
@@ -55,14 +56,21 @@ func parseShare(value string) (float64, error) {
 type counts struct {
 	messages int // -1: the history has no TrafficRecord
 	calls    int
-	load, ok int // calls before the final phase, and those of them that succeeded
-	firstBad int // the last op of the first of them that did not
+	load, ok int  // calls before the final phase, and those of them that succeeded
+	firstBad int  // the last op of the first of them that did not
+	reread   bool // a node has answered several final reads of the one set or counter, since the first lagged
 }
 
 func count(h histories.History) counts {
-	c := counts{messages: -1}
+	c, read := counts{messages: -1}, map[string]bool{}
 	for s := range h.Spans() {
+		if s.End == histories.Never { // the run has ended early
+			continue
+		}
 		if c.calls++; h.Final(s.Begin) { // final operations are repeated until they succeed
+			if node := h.Node(s.Begin); s.Outcome == histories.OK && h.F(s.Begin) == "read" && h.Key(s.Begin) == nil {
+				c.reread, read[node] = c.reread || read[node], true
+			}
 			continue
 		}
 		if s.Outcome == histories.OK {
@@ -98,6 +106,9 @@ func withFigures(workload string, o node.Options, own checker.Checker) checker.C
 		if c.calls > 0 && c.messages >= 0 {
 			stats[messagesStat] = float64(c.messages) / float64(c.calls)
 		}
+		if c.reread && r.Verdict == checker.Valid {
+			stats[laggedStat] = true
+		}
 		r.Stats = stats
 		return r
 	})
@@ -130,6 +141,9 @@ func Figures(r checker.Result) (lines []string) {
 	}
 	if share, ok := stat[float64](r, availabilityStat); ok {
 		lines = append(lines, "availability: "+percent(share))
+	}
+	if lagged, _ := stat[bool](r, laggedStat); lagged {
+		lines = append(lines, "a final read lagged until it was repeated, so Maelstrom, which reads once, may fail this run")
 	}
 	return lines
 }

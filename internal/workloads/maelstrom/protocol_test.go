@@ -53,7 +53,7 @@ func TestComplete(t *testing.T) {
 	for _, c := range [][3]string{ // an error must end with the third
 		{`broadcast add 3`, `{"type":"broadcast_ok","more":1}`, `ok 3`},
 		{`broadcast add 3`, `{"type":"add_ok"}`, `answered broadcast with {"type":"add_ok"}, whose type is not "broadcast_ok"`},
-		{`broadcast add 3`, `[]`, `whose type is not "broadcast_ok"`},
+		{`broadcast add 3`, `[]`, `which lacks the type "broadcast_ok"`},
 		{`broadcast read`, `{"type":"read_ok","messages":[2, 1]}`, `ok [2,1]`},
 		{`broadcast read`, `{"type":"read_ok","messages":null}`, `ok []`},
 		{`broadcast read`, `{"type":"read_ok"}`, `answered read with {"type":"read_ok"}, which lacks the list "messages"`},
@@ -85,9 +85,9 @@ func TestComplete(t *testing.T) {
 		{`kafka list_committed_offsets ["4"]`, `{"type":"list_committed_offsets_ok","offsets":{"4":null}}`, `the object of integers "offsets"`},
 		{txn, `{"type":"txn_ok","txn":[["r",1,null],["append",1,2]]}`, `ok [["r",1,null],["append",1,2]]`},
 		{txn, `{"type":"txn_ok","txn":[["r",1,[1]],["append",1,2]]}`, `ok [["r",1,[1]],["append",1,2]]`},
-		{txn, `{"type":"txn_ok","txn":[["r",1,1],["append",1,2]]}`, `the results of their reads`},
-		{txn, `{"type":"txn_ok","txn":[["r",1,null]]}`, `the results of their reads`},
-		{txn, `{"type":"txn_ok","txn":[["r",1,null],["append",1,[2]]]}`, `the results of their reads`},
+		{txn, `{"type":"txn_ok","txn":[["r",1,1],["append",1,2]]}`, `the results of its reads`},
+		{txn, `{"type":"txn_ok","txn":[["r",1,null]]}`, `the results of its reads`},
+		{txn, `{"type":"txn_ok","txn":[["r",1,null],["append",1,[2]]]}`, `the results of its reads`},
 		{txn, `{"type":"error","code":30}`, `fail txn-conflict`},
 	} {
 		workload, r := operation(c[0])

@@ -68,7 +68,9 @@ func CheckReply(request Body, reply json.RawMessage) error {
 }
 
 func (f fields) checkType(request Body, reply json.RawMessage) error {
-	if want := fmt.Sprint(request["type"], "_ok"); f.text("type") != want {
+	if want := fmt.Sprint(request["type"], "_ok"); f["type"] == nil {
+		return wrongReply(request, reply, fmt.Sprintf("which lacks the type %q", want))
+	} else if f.text("type") != want {
 		return wrongReply(request, reply, fmt.Sprintf("whose type is not %q", want))
 	}
 	return nil
@@ -164,7 +166,7 @@ func (f fields) result(workload string, r node.Request) (value json.RawMessage, 
 		return orEmpty(value), lacks
 	case "txn":
 		if !completes(stepsOf(r), f["txn"], workload == listAppend) {
-			return nil, fmt.Sprintf(`the list "txn" with the steps %.200s and the results of their reads`, []byte(r.Value))
+			return nil, fmt.Sprintf(`a list "txn" that repeats the request's steps %.200s, with the results of its reads`, []byte(r.Value))
 		}
 		return f["txn"], ""
 	case "send":

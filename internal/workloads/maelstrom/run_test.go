@@ -202,8 +202,8 @@ func TestFigures(t *testing.T) {
 	}
 	got := maelstrom.Figures(stored)
 	var median, longest int
-	if len(got) != 3 || !slices.Equal(got, maelstrom.Figures(r)) || got[2] != "availability: 100 %" {
-		t.Fatalf("got %q from the file and %q from the run, want the same three figures", got, maelstrom.Figures(r))
+	if len(got) != 4 || !slices.Equal(got, maelstrom.Figures(r)) || got[2] != "availability: 100 %" || !strings.Contains(got[3], "final read lagged") {
+		t.Fatalf("got %q from the file and %q from the run, want the same three figures, and a note of the late node", got, maelstrom.Figures(r))
 	}
 	if fmt.Sscanf(got[1], "stable latency: median %d ms, maximum %d ms", &median, &longest); longest < 20_000 || longest > 24_000 {
 		t.Errorf("got %q, want a maximum near the 23 s for which a node was behind", got[1])

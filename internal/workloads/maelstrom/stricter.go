@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/misconduct"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -19,6 +20,12 @@ func Stricter(workload string, h histories.History, a checker.Anomaly) string {
 	final := slices.ContainsFunc(a.Ops, func(i int) bool { return 0 <= i && i < h.Len() && h.Final(i) })
 	sets := workload == broadcast || workload == gSet
 	switch {
+	case a.Kind == "message-storm":
+		return would + "it has no limit on messages. It would run until its nodes fall behind."
+	case a.Kind == misconduct.Reply:
+		return may + "it only logs such a reply, and counts the outcome of the operation as unknown."
+	case a.Kind == misconduct.Loop:
+		return may + "it only lets the node's requests time out."
 	case sets && (a.Kind == "duplicated" || a.Kind == "applied-twice"):
 		return would + "it overlooks a number that a read returns twice."
 	case sets && (a.Kind == "revived" || a.Kind == "unexpected"):

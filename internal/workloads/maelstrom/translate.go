@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker/txn"
-	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
 )
 
@@ -41,7 +40,7 @@ var idleFlags = []struct {
 	why      string
 }{
 	{[]string{"log-stderr"}, false, "torture always keeps each node's stderr in the directory of the run"},
-	{[]string{"log-net-send", "log-net-recv"}, false, "torture shrink draws the messages of an invalid run"},
+	{[]string{"log-net-send", "log-net-recv"}, false, "the report of a shrunk run draws its messages"},
 	{[]string{"logging-json", "leave-db-running", "no-ssh", "strict-host-key-checking"}, false, "it is a flag of Jepsen"},
 	{[]string{"username", "password", "ssh-private-key"}, true, "it is a flag of Jepsen"},
 }
@@ -51,19 +50,19 @@ func newCommand() *command {
 	c := &command{FlagSet: pflag.NewFlagSet("maelstrom test", pflag.ContinueOnError)}
 	c.SetOutput(io.Discard)
 	c.SortFlags = false
-	c.StringVar(&c.bin, "bin", "", "`FILE` of the program that runs a node; it gets the arguments that are no flags")
-	c.StringVarP(&c.workload, "workload", "w", linKV, "`NAME` of the workload: "+strings.Join(t.WorkloadNames(), ", "))
-	c.IntVar(&c.nodeCount, "node-count", 5, "`N` nodes; overrides --nodes")
+	c.StringVar(&c.bin, "bin", "", "the executable `FILE` of a node, which gets the arguments that are no flags")
+	c.StringVarP(&c.workload, "workload", "w", linKV, "the workload's `NAME`: "+strings.Join(t.WorkloadNames(), ", "))
+	c.IntVar(&c.nodeCount, "node-count", 5, "start `N` nodes; overrides --nodes")
 	c.StringSliceVar(&c.nodes, "nodes", nil, "comma-separated `NAMES` of nodes; only their number counts")
-	c.StringArrayVarP(&c.node, "node", "n", nil, "`NAME` of one more such node")
-	c.StringVar(&c.concurrency, "concurrency", "1n", "`N` clients; 2n means two for each node")
-	c.Float64Var(&c.rate, "rate", 5, "`X` operations per second of all clients together")
+	c.StringArrayVarP(&c.node, "node", "n", nil, "add a node with this `NAME`")
+	c.StringVar(&c.concurrency, "concurrency", "1n", "use `N` clients; 2n means two for each node")
+	c.Float64Var(&c.rate, "rate", 5, "send `X` operations per second, from all clients together")
 	c.Float64Var(&c.timeLimit, "time-limit", 60, "duration of the load, in `SECONDS`")
 	c.Float64Var(&c.latency, "latency", 0, "mean delay of a message between nodes, in `MILLISECONDS`")
-	c.StringSliceVar(&c.nemesis, "nemesis", nil, "comma-separated `FAULTS`: partition, or others that torture run maelstrom offers")
+	c.StringSliceVar(&c.nemesis, "nemesis", nil, "comma-separated `FAULTS`: partition; also loss, delay, duplicate, reorder, pause, clock and kill")
 	c.Float64Var(&c.interval, "nemesis-interval", 10, "typical duration of a fault, in `SECONDS`; at most a quarter of --time-limit")
 	c.StringSliceVar(&c.models, "consistency-models", []string{"strict-serializable"}, "comma-separated `MODELS` that transactions must satisfy")
-	c.IntVar(&c.testCount, "test-count", 1, "`N` runs; more than one make a hunt")
+	c.IntVar(&c.testCount, "test-count", 1, "do `N` runs; more than one make a hunt")
 	for _, f := range t.Flags {
 		if f.Type == "enum" {
 			f.Doc += "; " + f.Takes()
@@ -72,8 +71,8 @@ func newCommand() *command {
 			c.String(f.Name, f.Default, f.Doc)
 		}
 	}
-	c.Uint64("seed", 0, "`N` is the seed of the run, or the first one of a hunt (default: random for a run)")
-	c.String("store", "", "`DIR` of the recorded runs")
+	c.Uint64("seed", 0, "use the seed `N`, or begin a hunt with it (default: random for a run)")
+	c.String("store", "", "record the runs in `DIR`")
 	c.String("junit", "", "write the result as JUnit XML to `FILE`")
 	c.Bool("json", false, "print results as JSON")
 	c.Bool("real-time", false, "run the program in real time, instead of virtual time")
@@ -116,7 +115,7 @@ func Translate(args []string) (torture, notes []string, err error) {
 	add("nodes", c.nodeCount)
 	add("clients", clients)
 	if c.rate == 0 {
-		c.rate = store.RateMin
+		c.rate = idleRate
 		notes = append(notes, "--rate 0 leaves the nodes almost without requests, so the run may be vacuous")
 	}
 	add("rate", c.rate)
@@ -171,6 +170,9 @@ func Translate(args []string) (torture, notes []string, err error) {
 	}
 	return torture, notes, nil
 }
+
+// idleRate stands for the rate 0. It is the least one that torture accepts.
+const idleRate = 1e-6
 
 func duration(n float64, unit time.Duration) time.Duration {
 	return time.Duration(math.Round(n * float64(unit)))

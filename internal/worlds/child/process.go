@@ -47,13 +47,19 @@ func Start(program system.Program, stderr *Log) (*Process, error) {
 
 // StartWatched is like Start, but sets Unread. The caller must close both Stdin and Unread.
 func StartWatched(program system.Program, stderr *Log) (*Process, error) {
+	cmd := shell(program.Command)
+	cmd.Dir = program.Dir
+	return StartCommand(cmd, stderr)
+}
+
+// StartCommand is StartWatched without a shell.
+func StartCommand(cmd *exec.Cmd, stderr *Log) (*Process, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	cmd := shell(program.Command)
 	cmd.Stdin = r
-	p, err := start(cmd, program.Dir, w, stderr)
+	p, err := start(cmd, cmd.Dir, w, stderr)
 	if err != nil {
 		r.Close()
 		return nil, err
@@ -102,6 +108,9 @@ func (p *Process) read(stdout io.Reader, lines chan<- []byte) {
 	}
 	p.readErr = s.Err()
 }
+
+// Pid returns the id of the program's first process.
+func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // Overlong reports whether the program has printed a line of more than LineMax. Stop must have returned.
 func (p *Process) Overlong() bool { return errors.Is(p.readErr, bufio.ErrTooLong) }

@@ -101,6 +101,9 @@ func (p *Process) forget(g *group, first, last uint32) {
 				p.unsupported("it closes a file on which another thread waits")
 			}
 		}
+		if f.timer != nil && f.timer.next.set && (len(p.groups) > 1 || last == math.MaxUint32) { // a copy of the file may live on
+			p.unsupported("it may pass a running timerfd on to another program")
+		}
 		p.timers = slices.DeleteFunc(p.timers, func(m *timer) bool { return m == f.timer })
 		spawning.RLock()
 		defer spawning.RUnlock()

@@ -55,7 +55,7 @@ func (p *Process) createTimerFile(t *thread) {
 
 // createTimer handles timer_create. Only a timer that signals its process can be armed later. Ruby has one.
 func (p *Process) createTimer(t *thread) {
-	const sigevSignal, siTimer = 0, -2
+	const sigevSignal, siTimer, firstQueued = 0, -2, 32 // a signal from firstQueued on would be queued for each expiration
 	result, alive := p.attempt(t, t.call, t.arg[:]...)
 	if !alive || result < 0 || kindOfClock(t.arg[0]) == processorClock {
 		return
@@ -63,7 +63,7 @@ func (p *Process) createTimer(t *thread) {
 	id := t.half(t.arg[2])
 	value, signal := uint64(id), uint32(unix.SIGALRM)
 	if event := t.arg[1]; event != 0 {
-		if value, signal = t.word(event), t.half(event+8); t.half(event+12) != sigevSignal {
+		if value, signal = t.word(event), t.half(event+8); t.half(event+12) != sigevSignal || signal >= firstQueued {
 			return
 		}
 	}
@@ -91,7 +91,7 @@ func (p *Process) useTimer(t *thread) {
 	case t.call == unix.SYS_TIMER_DELETE:
 		p.timers = slices.DeleteFunc(p.timers, func(other *timer) bool { return other == m })
 	case m == nil:
-		p.unsupported("it uses a timer of the kernel that is inherited, counts processor time or signals a thread")
+		p.unsupported("it uses a timer of the kernel that is inherited, counts processor time, signals a thread or sends a real-time signal")
 	case t.call == unix.SYS_TIMERFD_GETTIME, t.call == unix.SYS_TIMER_GETTIME:
 		p.putTimer(t, t.arg[1], m)
 		t.answer(0)

@@ -51,7 +51,9 @@ func (t *thread) gather(b []byte, regions []region, skip uint64) (_ []byte, more
 func (p *Process) feed() {
 	if len(p.input) > 0 {
 		n, _ := unix.Write(p.stdin.fd, p.input) // a full pipe takes the rest later
-		p.input, p.unread = p.input[max(n, 0):], true
+		if p.input, p.unread = p.input[max(n, 0):], true; n > 0 && len(p.input) > 0 {
+			p.busy = 0 // it works through a backlog, which slower calls would only hide
+		}
 	}
 }
 
