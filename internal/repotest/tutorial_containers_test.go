@@ -64,6 +64,10 @@ func readerOf(t *testing.T, files, name string) reader {
 	if os.Getenv("TORTURE_DOCKER") == "" {
 		t.Skip("it needs a Docker Engine: set TORTURE_DOCKER=1")
 	}
+	return readerWithoutEngine(t, files, name)
+}
+
+func readerWithoutEngine(t *testing.T, files, name string) reader {
 	bin := t.TempDir()
 	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin, "./cmd/torture").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

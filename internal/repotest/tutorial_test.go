@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -51,6 +52,42 @@ func TestTutorial(t *testing.T) {
 	}
 	if *picture {
 		r.draw("messages.png", pages[0], "html", "#evidence")
+	}
+}
+
+// TestTutorialOfPrograms applies the diff of docs/manual/programs.md, and runs its commands and that of the README.
+func TestTutorialOfPrograms(t *testing.T) {
+	inRoot(t)
+	short.Skip(t, "a build of torture")
+	python, err := exec.Command("python3", "-c", "import os, sys; print(os.path.dirname(sys.executable), end='')").Output()
+	if err != nil || runtime.GOOS+"/"+runtime.GOARCH != "linux/amd64" {
+		t.Skip("it needs Python and virtual time:", err)
+	}
+	t.Setenv("PATH", string(python)+string(os.PathListSeparator)+os.Getenv("PATH")) // the wrapper of a version manager is slow
+	const page, example = "docs/manual/programs.md", "examples/broadcast"
+	if !strings.Contains(text(t, page), "\n"+text(t, example+"/node.py")+"```") {
+		t.Errorf("%s differs from %s/node.py. Copy the file into it", page, example)
+	}
+	r := readerWithoutEngine(t, "examples", "examples")
+	inReadme := regexp.MustCompile("(?s)\\$ (torture hunt --bin .*?)\n(.*?)```").FindStringSubmatch(text(t, "README.md"))
+	reader{t, filepath.Dir(r.dir)}.expect(inReadme[1], inReadme[2])
+
+	r.dir = filepath.Join(r.dir, filepath.Base(example))
+	for _, found := range block.FindAllStringSubmatch(text(t, page), -1) {
+		switch file, language, code := found[1], found[2], found[3]; language {
+		case "diff":
+			r.patch(file, code)
+		case "console":
+			command, shown, _ := strings.Cut(strings.TrimPrefix(code, "$ "), "\n")
+			r.expect(command, shown)
+		}
+	}
+	pages, _ := filepath.Glob(filepath.Join(r.dir, "runs/*-shrunk/report.html"))
+	if len(pages) != 1 || !regexp.MustCompile(`partition-\d+ drops gossip`).MatchString(text(t, pages[0])) {
+		t.Fatalf("want one page in which a partition drops the message: %v", pages)
+	}
+	if *picture {
+		r.draw("gossip.png", pages[0], "html", "#evidence")
 	}
 }
 
