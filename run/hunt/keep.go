@@ -35,8 +35,9 @@ type Kept struct {
 	seed  uint64
 }
 
-// Keep repeats a seed and stores it as a run, unless it has one, even if ctx has ended. It sets s.Run to the
-// run's directory, and s.Error if the repetition gave another history.
+// Keep repeats a seed and stores it as a run, even if ctx has ended. It sets s.Run to the
+// run's directory, and s.Error if the repetition gave another history. A seed of a user's
+// program is not repeated, since its worker has stored the run and it may not repeat.
 func (k *Keeper) Keep(ctx context.Context, s *Seed) {
 	kept := k.again(context.WithoutCancel(ctx), s)
 	if kept.Err != nil && k.Lost != nil {
@@ -48,7 +49,7 @@ func (k *Keeper) Keep(ctx context.Context, s *Seed) {
 }
 
 func (k *Keeper) again(ctx context.Context, s *Seed) *Kept {
-	if s.Run != "" {
+	if s.Run != "" && k.Target.Programs {
 		return k.stored(s)
 	}
 	tr, err := k.Conductor.Trial(k.Target, s.Manifest, nil)

@@ -14,6 +14,10 @@ import (
 const (
 	// serviceDelay is the mean of the random time that a message to or from a service takes, beyond its latency. It is that of a link.
 	serviceDelay = 500 * time.Microsecond
+	// One such message in tailOdds has the mean tailDelay instead. A whole request of another node then fits between two
+	// calls, which many races need.
+	tailOdds  = 100
+	tailDelay = 20 * time.Millisecond
 	// quoteMax is the number of bytes of a line that an error quotes.
 	quoteMax = 200
 )
@@ -51,7 +55,13 @@ func (w *World) numbered(m message) encoded {
 // callService takes a request to its service, and the reply to the request's sender. No fault affects either, as in Maelstrom.
 func (p *program) callService(env *node.Env, request message) {
 	r := env.Rand("service/" + request.dest)
-	delay := func() time.Duration { return p.latency(r) + time.Duration(r.ExpFloat64()*float64(serviceDelay)) }
+	delay := func() time.Duration {
+		mean := serviceDelay
+		if r.IntN(tailOdds) == 0 {
+			mean = tailDelay
+		}
+		return p.latency(r) + time.Duration(r.ExpFloat64()*float64(mean))
+	}
 	there, back, choices := delay(), delay(), r.Uint64()
 	p.carry(p.name, request, there, func(encoded) {
 		body := p.services.Handle(request.dest, request.src, request.body, rand.New(rand.NewPCG(choices, 0)))
