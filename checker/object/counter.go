@@ -19,6 +19,7 @@ import (
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // CounterOptions describes a counter and the promise about its reads.
@@ -49,7 +50,8 @@ type CounterOptions struct {
 // succeeded, and never does if it failed.
 //
 // If the history has reads of the final phase and Strict is not set, earlier reads may
-// lack any adds. Their bounds are wider for that reason.
+// lack any adds. Their bounds are wider for that reason. So may a final read whose invocation
+// has the field "overdue": false. The verdict is Unknown if such a read is the last at its node.
 //
 // Before the final phase, a number within the bounds is accepted, even if no subset of the
 // adds amounts to it. The checker linearizable with the model counter reports such a number.
@@ -86,7 +88,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 				return f.Unknown(fmt.Errorf("init %d: want a number between %d and %d", init, int64(-sumMax), int64(sumMax)))
 			}
 		}
-		all := counters{Findings: f, h: h, tests: catchup.TestsIn(h, checker.EndingOf(h).From), init: o.Init, inits: inits, byKey: map[int]*counter{}, work: sumsWork + sumsWorkPerOp*h.Len()}
+		all := counters{Findings: f, h: h, tests: catchup.TestsIn(h, checker.EndingOf(h).From), init: o.Init, inits: inits, byKey: map[int]*counter{}, lagging: map[replica]int{}, work: sumsWork + sumsWorkPerOp*h.Len()}
 		for i := range h.Len() {
 			all.final = all.final || h.Final(i) && h.F(i) == "read"
 		}
@@ -119,6 +121,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 		}
 		all.finish()
 		all.judgeTotals()
+		all.reportLagging()
 		if len(others) > 0 {
 			f.Skipped("operations other than add and read: " + strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 		}
@@ -152,6 +155,7 @@ func declareCounter() checker.Declaration {
 			"strict":  "true if no read may lack adds, not even before the final reads",
 		},
 		Example: "--option init=10",
+		Fields:  []string{catchup.Overdue},
 	}
 }
 
@@ -165,11 +169,27 @@ type counters struct {
 	tests       catchup.Tests
 	late        bool             // reads that are not final may lack adds
 	byKey       map[int]*counter // counters by History.KeyID
+	lagging     map[replica]int  // the provisional reads that lack adds, until a later read at their node is judged
 	adds, reads int
 	tested      bool    // a read that had to reflect an add was judged
 	worst       uint64  // greatest distance of a read from its bounds
 	worstShare  float64 // greatest such distance as a share of the bound, or of 1 if that is 0
 	work        int     // steps that remain for the searches for sums
+}
+
+// A replica is a counter at one node.
+type replica struct {
+	key  int // History.KeyID
+	node string
+}
+
+// reportLagging withholds the verdict if the reads at a node ended while its counter could still catch up.
+func (s *counters) reportLagging() {
+	if len(s.lagging) > 0 {
+		read := slices.Min(slices.Collect(maps.Values(s.lagging)))
+		s.Undecided(reason.Independent(s.Stats,
+			fmt.Sprintf("op %d%s lacks acknowledged adds%s", read, spread.At(s.h.Node(read)), catchup.Advice("--recovery"))))
+	}
 }
 
 // finish judges the sums of the final reads, and says which sums were not judged.
@@ -242,6 +262,7 @@ type counter struct {
 	// lower and upper bound, if any add may be missing
 	least, most lowest
 	sum         int64 // sum of the absolute values of all adds
+	acked       int64 // sum of the adds that have succeeded
 
 	// These are kept only if the history has final reads.
 	adds   []counterAdd // in the order of their invocations
@@ -308,6 +329,7 @@ func (s *counters) add(i int) error {
 	}
 	if s.h.Type(i) == histories.OK {
 		second.add(i, -size)
+		c.acked += n
 	}
 	return nil
 }
@@ -330,6 +352,13 @@ func (s *counters) read(i int) error {
 	c := s.of(begin)
 	low, high := c.low.since(begin), c.high.since(begin)
 	mayLag := s.late && (!s.h.Final(i) || s.tests.Before(begin) > 0) // a test request has had no time to spread
+	switch here := (replica{s.h.KeyID(begin), s.h.Node(begin)}); {
+	case mayLag:
+	case s.late && catchup.Provisional(s.h, begin) && n != s.initOf(begin)+c.acked:
+		mayLag, s.lagging[here] = true, i
+	default:
+		delete(s.lagging, here)
+	}
 	if mayLag {
 		low, high = c.least, c.most
 	} else {

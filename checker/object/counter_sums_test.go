@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/checker/internal/witness/witnesstest"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 )
 
 func TestSumsAgreeWithDefinition(t *testing.T) {
@@ -107,6 +108,33 @@ func TestFailedFinalReadIsNotClaimed(t *testing.T) {
 		r := Counter(CounterOptions{Strict: true}).Check(t.Context(), h)
 		if strings.Contains(fmt.Sprint(r.Checked), "final read") != want {
 			t.Errorf("%s: %v, checked %q", outcome, r.Verdict, r.Checked)
+		}
+	}
+}
+
+func TestProvisionalReadOfCounter(t *testing.T) {
+	// The reads of the processes 8 and 9 are final. Those of 8 are provisional.
+	for calls, want := range map[string]checker.Verdict{
+		"0 add 2; 0 add -1; 8 read 1":           checker.Valid,
+		"0 add 2; 0 add -1; 8 read 2; 8 read 1": checker.Valid,
+		"0 add 2; 0 add -1; 8 read 0; 9 read 1": checker.Valid,
+		"0 add 2; 0 add? 4; 8 read 4; 9 read 6": checker.Valid,
+		"0 add 2; 0 add -1; 8 read 2":           checker.Unknown,
+		"0 add 2; 0 add -1; 8 read 1; 8 read 2": checker.Unknown,
+		"0 add 2; 0 add -1; 8 read 2; 9 read 2": checker.Invalid,
+		"0 add 2; 0 add -1; 8 read 3; 9 read 1": checker.Invalid,
+	} {
+		b := histories.Builder{Compact: true}
+		for _, op := range checkertest.Compactly(t, calls).All() {
+			if op.Final = op.Process >= 8; op.Process == 8 {
+				op = catchup.With(op, catchup.Overdue, false)
+			}
+			if err := b.Add(op); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if r := Counter(CounterOptions{}).Check(t.Context(), b.History()); r.Verdict != want {
+			t.Errorf("%s: got %v (%s), want %v", calls, r.Verdict, r.Why, want)
 		}
 	}
 }

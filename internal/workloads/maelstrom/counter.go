@@ -1,7 +1,6 @@
 package maelstrom
 
 import (
-	"context"
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
@@ -23,7 +22,7 @@ func counter(name, doc string, least int) workload {
 		Ops:     func(targets.Params) gen.Generator { return gen.Mix(add, gen.Repeat(gen.Of(read))) },
 		Final:   finally(provisional(read)),
 		CatchUp: rereadCounter,
-		Checker: func(targets.Params) checker.Checker { return checker.Func(checkCounter) },
+		Checker: func(targets.Params) checker.Checker { return object.Counter(object.CounterOptions{}) },
 	}, "in the end, every node has the sum of the adds"}
 }
 
@@ -65,35 +64,4 @@ func rereadCounter(p targets.Params) gen.Generator {
 		return gen.Seq(gen.Sleep(rereadPause), gen.Any(reads...)), s
 	}
 	return rounds.Plan[state]{Summarize: summarize, Next: next}.Generator()
-}
-
-// checkCounter is the checker counter, for which a final read may lag if it is provisional, or if its node answers a later one.
-// The second rule is for schedules whose reads have no marks.
-func checkCounter(ctx context.Context, h histories.History) checker.Result {
-	var sum int64
-	var finals []histories.Span
-	for s := range h.Spans() {
-		switch {
-		case s.Outcome != histories.OK:
-		case h.F(s.Begin) == "add":
-			n, _ := jsontext.Integer(h.Value(s.Begin))
-			sum += n
-		case h.Final(s.Begin):
-			finals = append(finals, s)
-		}
-	}
-	early, readLater, judged := map[int]bool{}, map[string]bool{}, false
-	for _, s := range slices.Backward(finals) {
-		n, _ := jsontext.Integer(h.Value(s.End))
-		lags := n != sum && (catchup.Provisional(h, s.Begin) || readLater[h.Node(s.Begin)])
-		early[s.Begin], early[s.End], readLater[h.Node(s.Begin)], judged = lags, lags, true, judged || !lags
-	}
-	if !judged { // the checker would allow no read to lag
-		return checker.Result{Checker: "counter", Verdict: checker.Vacuous, Why: "no final read succeeded after the time that adds have to spread"}
-	}
-	h, err := rewritten(h, func(i int, op *histories.Op) { op.Final = op.Final && !early[i] })
-	if err != nil {
-		return checker.Result{Checker: "counter", Why: err.Error()}
-	}
-	return object.Counter(object.CounterOptions{}).Check(ctx, h)
 }

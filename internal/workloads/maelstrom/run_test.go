@@ -170,7 +170,7 @@ func TestDefectsAreInvalid(t *testing.T) {
 	}
 }
 
-// A schedule lacks the marks of provisional and overdue reads. Shrinking needs the same verdict without them.
+// Shrinking needs the same verdict from a schedule, whose final reads must keep their marks as provisional or overdue.
 func TestReplaysKeepTheVerdict(t *testing.T) {
 	for _, workload := range []string{"broadcast", "g-counter", "kafka"} {
 		for mode, want := range map[string]checker.Verdict{"late": checker.Valid, "deaf": checker.Invalid} {

@@ -167,19 +167,8 @@ func divergingRegisters(o txn.Options) checker.Checker {
 	})
 }
 
-// rewritten returns h after a change to each op. The ops keep their indices, so anomalies refer to h too.
-func rewritten(h histories.History, change func(i int, op *histories.Op)) (histories.History, error) {
-	var b histories.Builder
-	for i, op := range h.All() {
-		change(i, &op)
-		if err := b.Add(op); err != nil {
-			return h, err
-		}
-	}
-	return b.History().WithCompleteness(h.Completeness()), nil
-}
-
-// without returns h without the calls for which hidden is true. Ops that checkers ignore take their places.
+// without returns h without the calls for which hidden is true. Ops that checkers ignore take their places,
+// so anomalies refer to h too.
 func without(h histories.History, hidden func(histories.Span) bool) (histories.History, error) {
 	gone := map[int]bool{}
 	for s := range h.Spans() {
@@ -187,9 +176,14 @@ func without(h histories.History, hidden func(histories.Span) bool) (histories.H
 			gone[s.Begin], gone[s.End] = true, true
 		}
 	}
-	return rewritten(h, func(i int, op *histories.Op) {
+	var b histories.Builder
+	for i, op := range h.All() {
 		if gone[i] {
 			op.Process, op.Type, op.Final = histories.World, histories.Info, false
 		}
-	})
+		if err := b.Add(op); err != nil {
+			return h, err
+		}
+	}
+	return b.History().WithCompleteness(h.Completeness()), nil
 }
