@@ -1,6 +1,9 @@
 package tracer
 
 import (
+	"fmt"
+	"os"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -85,19 +88,14 @@ func (p *Process) waitFutex(t *thread, f futex, absolute, wall bool) {
 	p.block(t, w)
 }
 
-// waiters returns up to most threads of t's process that wait on f. The seed chooses among more.
-//
-// Another process may map a shared futex at any address, so all its waiters on shared futexes wake.
-// futex(2) allows such spurious wake-ups.
+// waiters returns up to most threads that wait on t's futex f. The seed chooses among more.
 func (p *Process) waiters(t *thread, f futex, most int32) []*thread {
 	var found []*thread
 	for _, u := range p.all {
 		switch w := u.wait; {
 		case w == nil || w.futex.bits&f.bits == 0 || w.futex.shared != f.shared:
-		case u.group == t.group && w.futex.at == f.at:
+		case u.group == t.group && w.futex.at == f.at, f.shared && t.group.sharedWord(f.at).is(u.group.sharedWord(w.futex.at)):
 			found = append(found, u)
-		case u.group != t.group && f.shared:
-			u.answer(0)
 		}
 	}
 	if len(found) > int(most) {
@@ -105,6 +103,30 @@ func (p *Process) waiters(t *thread, f futex, most int32) []*thread {
 		return found[:most]
 	}
 	return found
+}
+
+// A fileWord is a place in a file or in shared memory, which each process may map at another address.
+type fileWord struct {
+	device        string // "": the memory is private
+	inode, offset uint64
+}
+
+func (w fileWord) is(other fileWord) bool { return w.device != "" && w == other }
+
+// sharedWord returns the place that g has mapped at an address.
+func (g *group) sharedWord(at uint64) fileWord {
+	mappings, _ := os.ReadFile(fmt.Sprintf("/proc/%d/maps", g.pid)) // a process that has ended shares nothing
+	for line := range strings.Lines(string(mappings)) {
+		var from, to uint64
+		var rights string
+		var w fileWord
+		_, err := fmt.Sscanf(line, "%x-%x %s %x %s %d", &from, &to, &rights, &w.offset, &w.device, &w.inode)
+		if err == nil && from <= at && at < to && strings.HasSuffix(rights, "s") {
+			w.offset += at - from
+			return w
+		}
+	}
+	return fileWord{}
 }
 
 func (p *Process) wakeFutex(t *thread, f futex, most int32) int {
@@ -127,7 +149,9 @@ func (p *Process) requeue(t *thread, f futex, compare bool) int {
 	woken := p.wakeFutex(t, f, wake)
 	moved := p.waiters(t, f, move)
 	for _, u := range moved {
-		u.wait.futex.at = t.arg[4]
+		if u.wait.futex.at = t.arg[4]; u.group != t.group {
+			p.unsupported("it moves another process from one futex to another")
+		}
 	}
 	return woken + len(moved)
 }

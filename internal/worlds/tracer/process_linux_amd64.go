@@ -47,6 +47,7 @@ type Process struct {
 	running atomic.Pointer[thread] // for the watchdog
 	stuck   atomic.Pointer[stall]  // from the watchdog
 	unwatch chan struct{}
+	pace    pace
 	used    time.Duration // processor time of the processes that have ended
 	stops   int
 }
@@ -90,6 +91,7 @@ func (p *Process) Advance(now, wall time.Duration, input []byte) (output []byte,
 	p.epoch, p.until = max(wall, 0)-now, now+lead
 	p.input = append(p.input, input...)
 	p.host.do(func() { again = p.schedule() })
+	p.checkPace(now)
 	if len(p.log) > 0 && p.logTo != nil {
 		_, _ = p.logTo.Write(p.log) // a log that fails must not change the run
 	}

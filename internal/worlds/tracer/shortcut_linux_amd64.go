@@ -15,7 +15,8 @@ type shortcut struct {
 	call          uint64
 	before, after []byte // the instructions around the instruction syscall, by which the tracer knows the place
 
-	// code changes rax, rcx and r11, like a system call, and also the arithmetic flags. It begins with the address of nowAt in r11.
+	// code changes rax, rcx and r11, like a system call. It also changes the arithmetic flags, which no compiler keeps
+	// across inline assembly or a call. It begins with the address of nowAt in r11.
 	// Two jumps follow it: one behind the system call, and then "slow", which leads to the system call.
 	code []byte
 }

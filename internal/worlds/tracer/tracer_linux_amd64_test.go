@@ -313,6 +313,7 @@ func TestErrors(t *testing.T) {
 			&Unsupported{"a thread computed for 4 s without a system call, and may be waiting for another thread"}},
 		{"restless spin", "import threading\nt = threading.Timer(1, int); t.start()\nwhile t.is_alive(): sum(range(10**6)); open('/dev/null').close()", true,
 			&Unsupported{"a thread computed for 5 s without waiting for anything, and may be waiting for another thread"}},
+		{"work between sleeps", "while True: sum(range(10**7)); time.sleep(0.001)", true, &Unsupported{"it computed for 10 s within one simulated second"}},
 		{"work by the clock", "time.sleep(1); end = time.monotonic() + 1\nwhile time.monotonic() < end: sum(range(5 * 10**6))", true,
 			&Unsupported{"a thread computed for 4 s without a system call, and may be waiting for the clock"}},
 	} {

@@ -13,10 +13,11 @@ import (
 
 const (
 	watchInterval = 200 * time.Millisecond
-	computeLimit  = 4 * time.Second // of a thread's processor time without a stop
-	restlessLimit = 5 * time.Second // of a thread's processor time without a wait
-	asleepLimit   = 10              // looks in a row that find a thread asleep in one call
-	watchingReads = 10              // of the clock during a stall; a thread that only stamps a message makes fewer
+	computeLimit  = 4 * time.Second  // of a thread's processor time without a stop
+	restlessLimit = 5 * time.Second  // of a thread's processor time without a wait
+	paceLimit     = 10 * time.Second // of the program's processor time within one simulated second
+	asleepLimit   = 10               // looks in a row that find a thread asleep in one call
+	watchingReads = 10               // of the clock during a stall; a thread that only stamps a message makes fewer
 )
 
 // progress is what the watchdog last saw of a thread.
@@ -115,6 +116,28 @@ func (p *Process) explain(s *stall) {
 		p.unsupported("a thread %s, and may be waiting for the clock", what)
 	default:
 		p.fail(&Loop{what})
+	}
+}
+
+// A pace has the beginning of the simulated second in which the program's processor time is being measured.
+type pace struct {
+	now, used time.Duration
+	looked    time.Time
+}
+
+// checkPace ends a program that computes for long between short sleeps. Computing takes no virtual time, so its run would take hours.
+func (p *Process) checkPace(now time.Duration) {
+	if time.Since(p.pace.looked) < watchInterval {
+		return
+	}
+	used := p.used
+	for _, g := range p.groups {
+		used += processorTime(g.pid)
+	}
+	if p.pace.looked = time.Now(); now-p.pace.now >= time.Second {
+		p.pace.now, p.pace.used = now, used
+	} else if used-p.pace.used >= paceLimit {
+		p.unsupported("it computed for %d s within one simulated second", paceLimit/time.Second)
 	}
 }
 

@@ -95,9 +95,12 @@ def futexes():
     at = ctypes.addressof(ctypes.c_int.from_buffer(page))
     if os.fork() == 0:
         time.sleep(0.005)
+        strangers = call("futex", at + 4, 1, 1) + call("futex", a, 1, 1)
+        while call("futex", at, 1, 1) == 0:
+            time.sleep(0.001)
         page[0] = 1
         call("futex", at, 1, 1)
-        os._exit(0)
+        os._exit(strangers)
     while page[0] == 0:
         call("futex", at, 0, 0)
     show(os.wait()[1])
