@@ -166,7 +166,11 @@ func (p *program) fail(kind, format string, args ...any) {
 // stopBy ends the run because of an error of the process. Only some errors are the program's fault.
 func (p *program) stopBy(err error) {
 	if exit, ok := errors.AsType[*tracer.Exit](err); ok {
-		p.fail(misconduct.Exit, "%s", exit.How)
+		when := ""
+		if p.awaited != "" {
+			when = " before it answered " + p.awaited
+		}
+		p.fail(misconduct.Exit, "%s%s", exit.How, when)
 	} else if loop, ok := errors.AsType[*tracer.Loop](err); ok {
 		p.fail(misconduct.Loop, "is in a loop: it %s", loop.Why)
 	} else if err == errOverlong {
