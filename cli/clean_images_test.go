@@ -11,11 +11,13 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // The engine is scripted, since these commands would remove a developer's images from a real one.
 func TestCleanBuiltImages(t *testing.T) {
 	t.Parallel()
+	short.Skip(t, "details of commands")
 	for _, test := range []struct {
 		command string
 		inUse   bool

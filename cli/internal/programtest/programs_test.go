@@ -22,13 +22,14 @@ const (
 func TestSeedDecidesTheHistory(t *testing.T) {
 	t.Parallel()
 	needVirtualTime(t)
+	short.Skip(t, "replays of programs")
 	for name, command := range map[string][]string{
 		"Python": {"--workload", "unique-ids", "--bin", python(t, node, "random")},
 		"Go":     {"--workload", "g-counter", "--bin", goNode(t) + " g-counter"},
 	} {
 		r, runs := torture(t, "run --nodes 3 --time-limit 6s --rate 20 --interval 500ms --nemesis partition,pause,clock", command...)
 		r.Want(t, clitest.ExitValid, "messages per operation", "availability")
-		for range short.Rounds(3) {
+		for range 3 {
 			again, _ := torture(t, "replay", clitest.OnlyRun(t, runs))
 			if again.Want(t, clitest.ExitValid, "identical"); strings.Contains(again.Stderr, "real time") {
 				t.Errorf("%s: %s", name, again)
@@ -97,6 +98,7 @@ func TestDirectorySurvivesAKill(t *testing.T) {
 func TestAnyNodeOrServiceMayAnswerAClient(t *testing.T) {
 	t.Parallel()
 	needVirtualTime(t)
+	short.Skip(t, "forwarded requests")
 	r, _ := torture(t, "run --nodes 3 --workload lin-kv --time-limit 2s --availability total", "--bin", python(t, node, "forward"))
 	r.Want(t, clitest.ExitValid)
 }
@@ -170,6 +172,7 @@ func TestHuntInjectsOnlyTheSelectedFaults(t *testing.T) {
 func TestReplaySaysThatTheProgramHasChanged(t *testing.T) {
 	t.Parallel()
 	needVirtualTime(t)
+	short.Skip(t, "replays of programs")
 	source := clitest.Read(t, node)
 	path := clitest.Write(t, "node.py", source)
 	_, runs := torture(t, "run --nodes 1"+brief, "--bin", python(t, path, "memory"))
@@ -198,6 +201,7 @@ func TestProgramThatDoesNotRepeatIsNoFailure(t *testing.T) {
 
 func TestWrongCommandLines(t *testing.T) {
 	t.Parallel()
+	short.Skip(t, "details of commands")
 	plain := clitest.Write(t, "plain", "")
 	if err := os.Chmod(plain, 0o644); err != nil {
 		t.Fatal(err)

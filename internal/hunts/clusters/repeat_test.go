@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/run/hunt"
 )
 
 func TestExcusedSeedRunsAgainAlone(t *testing.T) {
+	short.Skip(t, "hunts in real time")
 	const otherSeed, excused = 9, "unknown; not counted as violations, because the machine was overloaded or torture stalled: final-never-ok:read, no-recovery"
 	for _, c := range []struct {
 		name, ends, want string

@@ -17,6 +17,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"golang.org/x/sys/unix"
 )
 
@@ -222,6 +223,7 @@ for instruction in "0f31", "0f01f9":
 }
 
 func TestUnlockedIncrementLosesUpdates(t *testing.T) {
+	short.Skip(t, "a search for races")
 	for name, args := range map[string][]string{"go": goNode(t, "race"), "python": python(t, "testdata/node.py", "race")} {
 		for _, gap := range []time.Duration{0, time.Millisecond} {
 			const seeds = 30
