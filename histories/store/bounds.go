@@ -43,6 +43,9 @@ func (m Manifest) Validate() error {
 	if m.ReadShare != nil {
 		within(&b, "read-share", *m.ReadShare, 0, 1)
 	}
+	if m.MaxOutage != nil {
+		within(&b, "max-outage", *m.MaxOutage, 0, DurationMax)
+	}
 	within(&b, "time-limit", m.TimeLimit, 0, DurationMax)
 	within(&b, "time-limit-max", m.TimeLimitMax, 0, DurationMax)
 	within(&b, "quiet", m.Quiet, 0, DurationMax)

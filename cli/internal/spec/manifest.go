@@ -25,6 +25,9 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 	if s.Given("read-share") {
 		m.ReadShare = &s.ReadShare
 	}
+	if s.Given("max-outage") {
+		m.MaxOutage = &s.MaxOutage
+	}
 	if err := s.checkPositive(within(ofRun)); err != nil {
 		return m, "", err
 	}

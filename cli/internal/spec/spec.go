@@ -52,6 +52,7 @@ type Spec struct {
 	// Base has the settings that a flag writes straight into the manifest.
 	Base      store.Manifest
 	ReadShare float64
+	MaxOutage time.Duration
 	Nemesis   string
 	Schedule  string
 	World     string

@@ -190,6 +190,10 @@ var table = slices.Concat(
 		traits: positive,
 		Usage:  "time that the system gets to recover after all faults are healed, before the final operations, such as reads of all keys (default 10s)",
 	}, {
+		Name: "max-outage", field: func(s *Spec) any { return &s.MaxOutage },
+		traits: yields,
+		Usage:  "longest time for which all reads or all writes may fail; with 0, no request may fail. Time does not count while torture has taken a majority or a whole service away (default: no limit)",
+	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects, Former: "quiet",
 		Usage: "stop the clients this long before --time-limit, while the faults continue",
