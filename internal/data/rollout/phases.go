@@ -27,38 +27,60 @@ type Coverage struct {
 	triedWrites bool
 }
 
-// CoverageOf returns the coverage of h. readOnly reports whether an operation changes nothing.
-func CoverageOf(h histories.History, readOnly func(histories.Op) bool) (c Coverage) {
-	versions, line := In(h), timeline.Of(h)
+// A Stage has the ops of a Phase. It begins with the injection of a change, and so includes that change.
+type Stage struct {
+	Name string
+	timeline.Period[int]
+}
+
+// Stages returns the stages that h has reached, in their order. They cover the whole history.
+func Stages(h histories.History) []Stage {
+	stages, _, _ := stagesOf(h, timeline.Of(h))
+	return stages
+}
+
+// stagesOf also returns the faults that have changed a version, and the nodes and jobs that were never upgraded.
+func stagesOf(h histories.History, line *timeline.Timeline) (stages []Stage, changes timeline.Faults, behind []string) {
+	versions := In(h)
 	for _, v := range versions.At(h.Len()) {
 		if v.Next != "" {
-			c.Behind = append(c.Behind, v.Name)
+			behind = append(behind, v.Name)
 		}
 	}
-	changes := line.Faults.OfKind(Kind).Where(func(f timeline.Fault) bool {
+	changes = line.Faults.OfKind(Kind).Where(func(f timeline.Fault) bool {
 		return slices.ContainsFunc(versions, func(v Version) bool { return v.Next == "" && f.Possibly.Contains(v.Index) })
 	})
-	var periods []timeline.Period[int]
 	begin := func(name string, from int) {
-		if n := len(periods); n > 0 {
-			periods[n-1].To = from
+		if n := len(stages); n > 0 {
+			stages[n-1].To = from - 1
 		}
-		c.Phases, periods = append(c.Phases, Phase{Name: name}), append(periods, timeline.Period[int]{From: from, To: histories.Never})
+		stages = append(stages, Stage{name, timeline.Period[int]{From: from, To: histories.Never}})
 	}
 	begin("old", 0)
-	if n := len(changes); n > 1 || n == 1 && c.Behind != nil {
+	if n := len(changes); n > 1 || n == 1 && behind != nil {
 		begin("mixed", changes[0].Inject)
 	}
-	if n := len(changes); n > 0 && c.Behind == nil {
+	if n := len(changes); n > 0 && behind == nil {
 		begin("new", changes[n-1].Inject)
 	}
+	return stages, changes, behind
+}
+
+// CoverageOf returns the coverage of h. readOnly reports whether an operation changes nothing.
+func CoverageOf(h histories.History, readOnly func(histories.Op) bool) (c Coverage) {
+	line := timeline.Of(h)
+	stages, changes, behind := stagesOf(h, line)
+	for _, s := range stages {
+		c.Phases = append(c.Phases, Phase{Name: s.Name})
+	}
+	c.Behind = behind
 	// Events during a change count for no phase, since the victim then runs in neither version.
 	changing := changes.Possibly()
 	phaseAt := func(i int) *Phase {
 		if changing.Contains(i) {
 			return new(Phase)
 		}
-		return &c.Phases[slices.IndexFunc(periods, func(p timeline.Period[int]) bool { return p.Contains(i) })]
+		return &c.Phases[slices.IndexFunc(stages, func(s Stage) bool { return s.Contains(i) })]
 	}
 	for call := range h.Spans() {
 		if h.Final(call.Begin) {
