@@ -163,7 +163,7 @@ func (tr *Trial) complete() store.Manifest {
 	if m.Version == 0 {
 		m.Version, m.ReadsBack = store.ManifestVersion, true
 		if m.System {
-			m.DiskVersion = diskfault.Version
+			m.DiskVersion, m.JudgesDeployment = diskfault.Version, true
 		}
 	}
 	m.Workload = t.WorkloadOf(m.Workload, m.Bug)
@@ -287,6 +287,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 		parts = append(parts, health.Availability(services))
 	}
 	parts = append(parts, tr.answerCheckers()...)
+	parts = append(parts, tr.downtimeCheckers()...)
 	parts = append(parts, tr.replicaCheckers()...)
 	parts = append(parts, tr.variantCheckers()...)
 	parts = append(parts, tr.clock().checkers()...)

@@ -65,6 +65,10 @@ type Manifest struct {
 	// revisions did not.
 	ReadsBack bool `json:"reads-back,omitempty"`
 
+	// JudgesDeployment is true if the errors in the stages of an upgrade count for the verdict. In the runs of
+	// earlier revisions they did not.
+	JudgesDeployment bool `json:"judges-deployment,omitempty"`
+
 	// Application is true if the system has services behind the nodes that take clients. An outage of such a
 	// service is then conclusive, and the load goes on after the last cure. Runs of earlier revisions lack it.
 	Application bool `json:"application,omitempty"`

@@ -105,6 +105,8 @@ var checkers = map[string]Checker{
 	"logs":         {Kinds: logs},
 	"replicas":     {Kinds: replicas},
 	"answers":      {Kinds: answers},
+	"outages":      {Kinds: outages},
+	"deployment":   {Kinds: deployment},
 }
 
 // CheckerNamed returns the declaration of a checker. It is zero for a checker of another module. The caller must not change its slices and maps.

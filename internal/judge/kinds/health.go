@@ -35,6 +35,18 @@ var answers = []Kind{
 		with(Traits{Overload: DuringDelay}),
 }
 
+var outages = []Kind{
+	kind("long-outage", "some read and some write must succeed within the longest outage that the run allows").note("Only with `--max-outage`.").
+		with(Traits{Noun: "long outage", Overload: DuringOps}),
+	kind("failed-request", "no request may fail while the system has all that it needs").note("Only with `--max-outage 0`.").
+		with(Traits{Noun: "failed request", Overload: DuringOps}),
+}
+
+var deployment = []Kind{
+	kind("failing-deployment", "requests must not fail clearly more often during and after an upgrade than before it").note("Only with the fault `upgrade`.").
+		with(Traits{Noun: "failing requests", Overload: DuringOps}),
+}
+
 var availability = []Kind{
 	unavailable.note("A node refuses at least half of the requests that it must serve while others are out of service. Or it never answers single ones while all is well."),
 }

@@ -13,11 +13,14 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/downtime"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -36,6 +39,9 @@ type Circumstances struct {
 	NodeTimeout  time.Duration // the time that the nodes' timeouts leave for messages
 	FinalTimeout time.Duration // the time that nodes may take to serve the final operations
 	Outlast      time.Duration // the time for which a node must still fail after an overload
+
+	// Declares reports whether the workload declares an error as a right answer to the operation f. It is nil for a file.
+	Declares func(f, err string) bool
 
 	Ongoing      bool   // the run still goes on
 	BrokenClient bool   // a defect of the client has ended the run
@@ -64,7 +70,7 @@ func (j Judge) Check(ctx context.Context, h histories.History) checker.Result {
 	// The share goes through the rules by itself, so that r gets none of its anomalies and reasons twice.
 	c := j.Circumstances
 	c.Permits = nil // they apply to the workload alone
-	for _, share := range Decide(checker.All(r.Checker, j.Share).Check(ctx, h), h, c).Parts {
+	for _, share := range decide(checker.All(r.Checker, j.Share).Check(ctx, h), h, c).r.Parts {
 		if i := slices.IndexFunc(r.Parts, func(part checker.Result) bool { return part.Checker == reason.ShareOf(share.Stats) }); i >= 0 {
 			r.Parts = slices.Insert(slices.Clip(r.Parts), i+1, share)
 		}
@@ -74,6 +80,13 @@ func (j Judge) Check(ctx context.Context, h histories.History) checker.Result {
 
 // Decide returns the final result for h, given that of its checkers. It does not modify r.
 func Decide(r checker.Result, h histories.History, c Circumstances) checker.Result {
+	e := decide(r, h, c)
+	e.measureOutages()
+	return e.r
+}
+
+// decide applies the rules.
+func decide(r checker.Result, h histories.History, c Circumstances) *evidence {
 	e := &evidence{Circumstances: c, h: h, r: r}
 	e.because(Reasons(r)...)
 	for _, rule := range rules {
@@ -85,7 +98,24 @@ func Decide(r checker.Result, h histories.History, c Circumstances) checker.Resu
 		e.because(append(Reasons(e.r), reason.Of(writeError(h), nil)...)...)
 	}
 	e.listTestedWrites()
-	return e.r
+	return e
+}
+
+// measureOutages adds the outages that clients saw to the figures of the result. That of a file gets the figure only
+// if there are outages, since many files have no times.
+func (e *evidence) measureOutages() {
+	if e.Ongoing {
+		return
+	}
+	o := downtime.Options{ReadOnly: gen.ReadOnly, Declares: e.Declares}
+	if o.Declares == nil {
+		o.Declares = func(_, err string) bool { return err == "" || err == string(system.Mismatch) }
+	}
+	if all := downtime.Outages(e.h, o, e.Manifest.MaxOutage); len(all) > 0 || !e.File {
+		stats := map[string]any{downtime.OutagesStat: all}
+		maps.Copy(stats, e.r.Stats)
+		e.r.Stats = stats
+	}
 }
 
 // listTestedWrites lists the writes after the recovery as checked if the workload's checker has a verdict, and

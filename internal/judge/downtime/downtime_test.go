@@ -1,0 +1,369 @@
+package downtime
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/nemesis"
+)
+
+const (
+	ms, second = time.Millisecond, time.Second
+	timeout    = second
+)
+
+var options = Options{
+	ReadOnly: func(op histories.Op) bool { return op.F == "read" },
+	Declares: func(_, err string) bool { return err == "held" },
+}
+
+// A call is a request as a store sees it.
+type call struct {
+	*rand.Rand
+	at      time.Duration
+	node, f string
+}
+
+func (c call) in(from, to time.Duration) bool { return from <= c.at && c.at < to }
+
+// A store returns the latency of a call beyond the usual one, and its error.
+type store func(call) (time.Duration, string)
+
+// A scene describes a run.
+type scene struct {
+	nodes  []string
+	rate   float64
+	load   time.Duration
+	store  store
+	faults []fault
+}
+
+type fault struct {
+	from, to time.Duration
+	nemesis.Fault
+}
+
+func faultAt(from, to time.Duration, kind nemesis.Kind, targets ...string) fault {
+	return fault{from, to, nemesis.Fault{ID: fmt.Sprintf("%s-%.0f", kind, from.Seconds()), Kind: kind, Targets: targets}}
+}
+
+var one, three = []string{"n1"}, []string{"n1", "n2", "n3"}
+
+// history returns a run in which up to ten clients send reads and writes at random times to random nodes.
+func (s scene) history(t testing.TB, seed uint64) histories.History {
+	var ops []histories.Op
+	add := func(at time.Duration, op histories.Op) {
+		op.Time = histories.Time(at)
+		ops = append(ops, op)
+	}
+	for _, f := range s.faults {
+		evidence := histories.Encode(nemesis.Evidence{ID: f.ID, Kind: f.Kind, Checks: []nemesis.Check{{OK: true}}}.Conclude())
+		for i, op := range []histories.Op{nemesis.InjectOp(f.Fault), nemesis.CureOp(f.Fault)} {
+			at := []time.Duration{f.from, f.to}[i]
+			if add(at, op); f.Kind == nemesis.Upgrade && i == 0 {
+				add(0, rollout.Version{Name: f.Targets[0], Version: "v1", Next: "v2"}.Op())
+				add(at, rollout.Version{Name: f.Targets[0], Version: "v2"}.Op())
+			}
+			op.Type, op.Value = histories.OK, evidence
+			add(at, op)
+		}
+	}
+	random := rand.New(rand.NewPCG(seed, 0))
+	var free [10]time.Duration
+	process := 0
+	for at := ms; at < s.load; at += time.Duration(random.Float64() * 2 / s.rate * float64(second)) {
+		client := slices.Index(free[:], slices.Min(free[:]))
+		at = max(at, free[client])
+		c := call{random, at, s.nodes[random.IntN(len(s.nodes))], []string{"read", "write"}[random.IntN(2)]}
+		took, err := s.store(c)
+		process++
+		op := histories.Op{Process: histories.Process(process), Type: histories.Invoke, F: c.f, Node: c.node}
+		add(at, op)
+		switch took += ms + time.Duration(random.Int64N(int64(ms))); {
+		case took > timeout:
+			took, op.Type, op.Error = timeout, histories.Info, "timeout"
+		case err != "":
+			op.Type, op.Error = histories.Fail, err
+		default:
+			op.Type = histories.OK
+		}
+		free[client] = at + took
+		add(at+took, op)
+	}
+	slices.SortStableFunc(ops, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
+	for i := range ops {
+		ops[i].Index = i
+	}
+	h, err := histories.Of(ops...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// failing returns a store that fails the calls that it selects.
+func failing(err string, selects func(call) bool) store {
+	return func(c call) (time.Duration, string) {
+		if selects(c) {
+			return 0, err
+		}
+		return 0, ""
+	}
+}
+
+func down(from, to time.Duration) store {
+	return failing("refused", func(c call) bool { return c.in(from, to) })
+}
+
+func paused(from, to time.Duration) store {
+	return func(c call) (time.Duration, string) {
+		if c.in(from, to) {
+			return to - c.at, ""
+		}
+		return 0, ""
+	}
+}
+
+func judge(c checker.Checker, h histories.History) checker.Result {
+	return checker.All("test", c).Check(context.Background(), h)
+}
+
+func kindsOf(r checker.Result) string {
+	var all []string
+	for _, a := range r.Anomalies {
+		all = append(all, a.Kind)
+	}
+	return strings.Join(slices.Compact(all), " ")
+}
+
+func TestPlantedOutagesAreMeasuredAndLimited(t *testing.T) {
+	const from = 3 * second
+	for name, planted := range map[string]func(from, to time.Duration) store{"down": down, "paused": paused} {
+		for _, length := range []time.Duration{500 * ms, 4 * second, 30 * second} {
+			for seed := range short.Rounds(uint64(40)) {
+				nodes := [][]string{one, three}[seed%2]
+				h := scene{nodes, 100, length + 6*second, planted(from, from+length), nil}.history(t, seed)
+				all := Outages(h, options, nil)
+				for _, o := range all {
+					if o.Open || o.From.Duration() < from || o.Duration > length+50*ms || o.Duration < length-200*ms || o.Failed+o.Delayed == 0 {
+						t.Errorf("%s for %v, seed %d: %+v", name, length, seed, o)
+					}
+				}
+				if len(all) != 2 {
+					t.Errorf("%s for %v, seed %d: %v", name, length, seed, all)
+				}
+				for limit, want := range map[time.Duration]string{length - 300*ms: "long-outage", length + 300*ms: ""} {
+					if got := kindsOf(judge(Limit(options, limit, outage.Needs{}), h)); got != want {
+						t.Errorf("%s for %v, seed %d, limit %v: got %q, want %q", name, length, seed, limit, got, want)
+					}
+				}
+			}
+		}
+	}
+}
+
+// Each outage must fit the definition, and each long period that fits it must be an outage.
+func TestOutagesAgreeWithTheDefinition(t *testing.T) {
+	for seed := range short.Rounds(uint64(200)) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		var weather [20]float64 // by second: the share of the requests that fail
+		for i := range weather[1:] {
+			weather[1+i] = []float64{0, 0, 0.5, 0.9, 1}[random.IntN(5)]
+		}
+		h := scene{one, 20 + 200*random.Float64(), 19 * second, failing("busy", func(c call) bool { return c.Float64() < weather[c.at/second] }), nil}.history(t, seed)
+		var want []string
+		for _, f := range []string{"read", "write"} {
+			var failures []histories.Span
+			served := false
+			flush := func() {
+				if n := len(failures); served && n > 0 && (h.Time(failures[n-1].End)-h.Time(failures[0].Begin)).Duration() >= Shortest+10*ms {
+					want = append(want, fmt.Sprint(f, "s ", h.Time(failures[0].Begin)/histories.Time(second)))
+				}
+				failures, served = nil, true
+			}
+			for c := range h.Spans() {
+				if h.F(c.Begin) == f && c.Outcome == histories.OK {
+					flush()
+				} else if h.F(c.Begin) == f {
+					failures = append(failures, c)
+				}
+			}
+			flush()
+		}
+		all := Outages(h, options, nil)
+		for _, o := range all {
+			for c := range h.Spans() {
+				if end := h.Time(c.End); c.Outcome == histories.OK && h.F(c.Begin)+"s" == o.Requests && o.From < end && end < o.To() {
+					t.Errorf("seed %d: op %d succeeded during %v", seed, c.End, o)
+				}
+			}
+		}
+		if len(all) < len(want)*9/10 || len(want) == 0 { // a failure that overlaps a success belongs to no gap
+			t.Errorf("seed %d: got %v, want %v", seed, all, want)
+		}
+	}
+}
+
+func TestWhatCountsAsAnOutage(t *testing.T) {
+	during := func(c call) bool { return c.in(3*second, 6*second) }
+	for name, c := range map[string]struct {
+		rate  float64
+		store store
+		want  string
+	}{
+		"one node refuses":          {100, failing("refused", func(c call) bool { return during(c) && c.node == "n1" }), ""},
+		"two refuse, at a low rate": {5, failing("refused", func(c call) bool { return c.node != "n1" }), ""},
+		"one node hangs until the end": {100, func(c call) (time.Duration, string) {
+			return map[bool]time.Duration{true: time.Hour}[c.node == "n1" && c.at > 8900*ms], ""
+		}, ""},
+		"all start late":     {100, down(0, 3*second), ""},
+		"a lock is held":     {100, failing("held", during), ""},
+		"followers redirect": {100, failing("not-leader", func(c call) bool { return c.node != "n1" }), ""},
+		"no node leads":      {100, failing("not-leader", func(c call) bool { return c.f == "write" && (during(c) || c.node != "n1") }), "writes"},
+		"only replicas answer": {100, func(c call) (time.Duration, string) {
+			switch {
+			case c.f == "write" && c.node != "n1":
+				return 0, "held"
+			case c.f == "write" && during(c):
+				return 0, "refused"
+			}
+			return 0, ""
+		}, "writes"},
+		"reads fail for ever": {100, failing("gone", func(c call) bool { return c.f == "read" && c.at > 3*second }), "open reads"},
+	} {
+		for seed := range short.Rounds(uint64(40)) {
+			var got []string
+			for _, o := range Outages(scene{three, c.rate, 9 * second, c.store, nil}.history(t, seed), options, nil) {
+				got = append(got, map[bool]string{true: "open "}[o.Open]+o.Requests)
+			}
+			if strings.Join(got, ", ") != c.want {
+				t.Errorf("%s, seed %d: got %q, want %q", name, seed, got, c.want)
+			}
+		}
+	}
+}
+
+func TestOutageNamesItsFaultAndErrors(t *testing.T) {
+	store := func(c call) (time.Duration, string) {
+		switch {
+		case c.f == "read":
+		case c.in(3*second, 4*second), c.in(6*second, 7*second):
+			return 0, fmt.Sprintf("read tcp 127.0.0.1:%d->127.0.0.1:6379:\nreset", 40000+c.IntN(9999))
+		case c.in(38*second, 39*second):
+			return 0, "SQLSTATE 57014"
+		}
+		return 0, ""
+	}
+	faults := []fault{faultAt(3*second, 5*second, nemesis.Clock, "n1"), faultAt(2900*ms, 5500*ms, nemesis.Kill, "n1"), faultAt(6500*ms, 7*second, nemesis.Pause, "n1")}
+	stats := map[string]any{}
+	if err := json.Unmarshal(histories.Encode(map[string]any{OutagesStat: Outages(scene{one, 50, 40 * second, store, faults}.history(t, 1), options, nil)}), &stats); err != nil {
+		t.Fatal(err)
+	}
+	const reset = ": read tcp 127.0.0.1:N->127.0.0.1:6379: reset ×"
+	all, _ := OutagesIn(stats)
+	wants := []string{"under kill-3 of n1" + reset, "after kill-3 of n1" + reset, "without a fault: SQLSTATE 57014 ×"}
+	if !slices.EqualFunc(all, wants, func(o Outage, want string) bool { return strings.HasSuffix(o.String(), fmt.Sprint(want, o.Failed)) }) {
+		t.Errorf("got %q, want %q", all, wants)
+	}
+}
+
+func TestLimitCountsOnlyTheTimeInWhichTheSystemCanServe(t *testing.T) {
+	cut := func(drop map[string][]string) fault {
+		f := faultAt(3*second, 6*second, nemesis.Partition, "n1")
+		f.Params.Drop = drop
+		return f
+	}
+	kill := func(from, to time.Duration, nodes ...string) fault { return faultAt(from, to, nemesis.Kill, nodes...) }
+	for name, c := range map[string]struct {
+		faults []fault
+		want   string
+	}{
+		"a minority":                  {[]fault{kill(3*second, 6*second, "n1")}, "long-outage"},
+		"a majority":                  {[]fault{kill(3*second, 6*second, "n1", "n2")}, ""},
+		"a majority, by two faults":   {[]fault{kill(3*second, 6*second, "n1"), faultAt(3500*ms, 7*second, nemesis.Pause, "n2")}, ""},
+		"a majority, for too short":   {[]fault{kill(3*second, 4500*ms, "n1", "n2")}, "long-outage"},
+		"one node after the other":    {[]fault{kill(3*second, 4500*ms, "n1"), kill(4600*ms, 6*second, "n2")}, "long-outage"},
+		"the only database":           {[]fault{kill(3*second, 6*second, "db")}, ""},
+		"one of two replicas":         {[]fault{kill(3*second, 6*second, "a1")}, "long-outage"},
+		"an isolated node":            {[]fault{cut(map[string][]string{"n1": {"n2", "n3"}})}, "long-outage"},
+		"no side has a majority":      {[]fault{cut(map[string][]string{"n1": {"n2", "n3"}, "n2": {"n3"}})}, ""},
+		"all clocks":                  {[]fault{faultAt(3*second, 6*second, nemesis.Clock, three...)}, "long-outage"},
+		"a fault without any victims": {[]fault{kill(3*second, 6*second)}, "long-outage"},
+	} {
+		needs := outage.Needs{Groups: [][]string{three, {"db"}, {"a1", "a2"}}}
+		r := judge(Limit(options, second, needs), scene{three, 50, 9 * second, down(3*second, 6*second), c.faults}.history(t, 1))
+		if kindsOf(r) != c.want || c.want == "" && len(r.Unchecked) == 0 {
+			t.Errorf("%s: got %v and %q, want %q", name, r.Anomalies, r.Unchecked, c.want)
+		}
+	}
+}
+
+func TestLimitZeroAllowsNoFailure(t *testing.T) {
+	briefly := func(c call) bool { return c.in(3*second, 3100*ms) }
+	for name, c := range map[string]struct {
+		store  store
+		faults []fault
+		want   string
+	}{
+		"some errors":        {failing("HTTP 502", briefly), nil, "failed-request"},
+		"declared refusals":  {failing("held", briefly), nil, ""},
+		"a late start":       {down(0, second), nil, ""},
+		"redirections":       {failing("not-leader", briefly), nil, ""},
+		"the node is killed": {down(3*second, 4*second), []fault{faultAt(3*second, 4100*ms, nemesis.Kill, "n1")}, ""},
+		"errors afterwards":  {down(3*second, 4100*ms), []fault{faultAt(3*second, 4*second, nemesis.Kill, "n1")}, "failed-request"},
+		"an outage":          {down(3*second, 4*second), nil, "long-outage"},
+		"a pause":            {paused(3*second, 3600*ms), nil, "long-outage"},
+	} {
+		r := judge(Limit(options, 0, outage.Needs{Groups: [][]string{one}}), scene{one, 100, 6 * second, c.store, c.faults}.history(t, 1))
+		if kindsOf(r) != c.want {
+			t.Errorf("%s: got %v, want %q", name, r.Anomalies, c.want)
+		}
+	}
+}
+
+func TestDeploymentIsJudgedByItsErrors(t *testing.T) {
+	// The steps end at 11 s, 17 s and 23 s.
+	steps := []fault{faultAt(10*second, 11*second, nemesis.Upgrade, "n1"), faultAt(16*second, 17*second, nemesis.Upgrade, "n2"), faultAt(22*second, 23*second, nemesis.Upgrade, "n3")}
+	share := func(base, raised float64, from, to time.Duration) store {
+		return failing("HTTP 500", func(c call) bool { return c.Float64() < map[bool]float64{false: base, true: raised}[c.in(from, to)] })
+	}
+	for name, c := range map[string]struct {
+		store  store
+		others []fault
+		stage  string // that fails
+	}{
+		"no errors":                     {store: share(0, 0, 0, 0)},
+		"always flaky":                  {store: share(0.05, 0, 0, 0)},
+		"always a little flaky":         {store: share(0.003, 0, 0, 0)},
+		"errors around a step":          {store: share(0, 0.5, 10*second, 12900*ms)},
+		"a long election":               {store: down(22*second, 28*second)},
+		"a long election meets a fault": {down(22*second, 29*second), []fault{faultAt(27*second, 28*second, nemesis.Kill, "n1")}, ""},
+		"errors under another fault":    {share(0, 0.5, 26*second, 29900*ms), []fault{faultAt(26*second, 28*second, nemesis.Kill, "n1")}, ""},
+		"errors of the old version":     {store: share(0, 0.2, 0, 10*second)},
+		"errors between two steps":      {store: share(0, 0.1, 11*second, 16*second), stage: "mixed"},
+		"the next step mends it":        {store: down(10*second, 16500*ms), stage: "mixed"},
+		"a flaky system gets worse":     {store: share(0.03, 0.3, 11*second, 22*second), stage: "mixed"},
+		"the new version is flaky":      {store: share(0, 0.05, 23*second, time.Hour), stage: "new"},
+		"the new version never serves":  {store: down(22*second, time.Hour), stage: "new"},
+	} {
+		for seed := range short.Rounds(uint64(60)) {
+			r := judge(Deployment(options, 10*second), scene{three, 100, 32 * second, c.store, slices.Concat(steps, c.others)}.history(t, seed))
+			found := len(r.Anomalies) == 1 && strings.Contains(r.Anomalies[0].Why, "in the "+c.stage+" cluster, between")
+			if stages := StagesIn(r); len(stages) != 3 || c.stage == "" && r.Verdict != checker.Valid || c.stage != "" && !found {
+				t.Errorf("%s, seed %d: got %v in %v, want an anomaly in the stage %q", name, seed, r.Anomalies, stages, c.stage)
+			}
+		}
+	}
+}

@@ -1,0 +1,171 @@
+package downtime
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/judge/recovery"
+	"github.com/torture-harness/torture/system"
+)
+
+// Options say how to read the requests of a history.
+type Options struct {
+	// ReadOnly reports whether an invocation changes no data.
+	ReadOnly func(histories.Op) bool
+	// Declares reports whether the workload declares an error as a right answer to the operation f.
+	Declares func(f, err string) bool
+}
+
+// An outcome is what a request says about the system's service.
+type outcome uint8
+
+const (
+	succeeded  outcome = iota
+	refused            // with an error that the workload declares
+	redirected         // to a leader
+	failed             // with any other error, or by a timeout
+)
+
+// A request is a completed call of a client, or a request of the recovery probe.
+type request struct {
+	begin, end   int // indices of its ops; the probe's requests have only one
+	began, ended histories.Time
+	f, node, err string
+	write        bool
+	final        bool // it follows the load
+	outcome      outcome
+}
+
+// requests returns the requests of h in the order of their ends.
+func (o Options) requests(h histories.History) iter.Seq[request] {
+	return func(yield func(request) bool) {
+		for i := range h.Len() {
+			if r, ok := o.requestAt(h, i); ok && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// requestAt returns the request that ends with op i, if there is one.
+func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
+	typ := h.Type(i)
+	switch p := h.Process(i); {
+	case p.Client() && typ != histories.Invoke && h.Pair(i) >= 0 && !catchup.IsCanary(h, i): // a canary also has a record
+		begin := h.Pair(i)
+		r = request{begin: begin, began: h.Time(begin), f: h.F(begin), node: h.Node(begin), final: h.Final(begin)}
+		r.write = !o.ReadOnly(histories.Op{F: r.f, Value: h.Value(begin)})
+	case p == histories.World && (h.F(i) == recovery.CanaryRecord || h.F(i) == recovery.ReadRecord):
+		probe, err := histories.Decode[recovery.Request](h.At(i))
+		if err != nil {
+			return r, false
+		}
+		r = request{begin: i, began: probe.Began, f: probe.F, node: h.Node(i), write: !probe.ReadOnly, final: true}
+		typ = map[string]histories.Type{histories.OK.String(): histories.OK, histories.Fail.String(): histories.Fail, histories.Info.String(): histories.Info}[probe.Outcome]
+	default:
+		return r, false
+	}
+	r.end, r.ended = i, h.Time(i)
+	if typ == histories.OK {
+		return r, true
+	}
+	switch r.err = h.Error(i); {
+	case r.err == string(system.NotLeader):
+		r.outcome = redirected
+	case typ == histories.Fail && o.Declares(r.f, r.err):
+		r.outcome = refused
+	default:
+		r.outcome = failed
+	}
+	return r, true
+}
+
+// Failures counts the requests that did not succeed.
+type Failures struct {
+	Failed int `json:"failed"`
+	// Errors has the number of these requests for each error, the most frequent first.
+	Errors []ErrorCount `json:"errors,omitempty"`
+}
+
+// An ErrorCount is the number of requests that ended with one error. Numbers that vary, such as a client's port, are replaced by N.
+type ErrorCount struct {
+	Error    string `json:"error"`
+	Requests int    `json:"requests"`
+}
+
+const (
+	errorsMax   = 10  // that Failures lists one by one
+	errorLength = 160 // in characters
+	otherErrors = "other errors"
+)
+
+// varying matches the numbers that tell nothing about an error: those with five digits or more, and fractions.
+// Status codes and the ports of servers are shorter.
+var varying = regexp.MustCompile(`\b\d{5,}\b|\b\d+\.\d+(?:[mµn]?s)\b`)
+
+// failuresOf counts the requests by their errors.
+func failuresOf(all []request) (f Failures) {
+	exact, alike := map[string]int{}, map[string][]string{}
+	for _, r := range all {
+		if r.outcome != succeeded {
+			f.Failed++
+			exact[r.err]++
+		}
+	}
+	for _, err := range slices.Sorted(maps.Keys(exact)) {
+		pattern := varying.ReplaceAllString(err, "N")
+		alike[pattern] = append(alike[pattern], err)
+	}
+	for _, pattern := range slices.Sorted(maps.Keys(alike)) {
+		c := ErrorCount{Error: pattern}
+		for _, err := range alike[pattern] {
+			c.Requests += exact[err]
+		}
+		if len(alike[pattern]) == 1 { // the number did not vary, and may be a code
+			c.Error = alike[pattern][0]
+		}
+		c.Error = shorten(cmp.Or(c.Error, "no error text"), errorLength)
+		f.Errors = append(f.Errors, c)
+	}
+	slices.SortStableFunc(f.Errors, func(a, b ErrorCount) int { return b.Requests - a.Requests })
+	if len(f.Errors) > errorsMax {
+		f.Errors = append(f.Errors[:errorsMax-1], ErrorCount{otherErrors, f.Failed - requestsOf(f.Errors[:errorsMax-1])})
+	}
+	return f
+}
+
+func requestsOf(errors []ErrorCount) (n int) {
+	for _, c := range errors {
+		n += c.Requests
+	}
+	return n
+}
+
+// shorten returns s on one line, with at most n characters.
+func shorten(s string, n int) string {
+	runes := []rune(strings.Join(strings.Fields(s), " "))
+	if len(runes) > n {
+		return string(runes[:n-1]) + "…"
+	}
+	return string(runes)
+}
+
+// Causes returns the most frequent errors, at most that many, in a phrase such as "HTTP 500 ×48, timeout ×2".
+func (f Failures) Causes(most int) string {
+	listed := f.Errors
+	if len(listed) > most {
+		listed = append(slices.Clip(listed[:most]), ErrorCount{otherErrors, requestsOf(listed[most:])})
+	}
+	var parts []string
+	for _, c := range listed {
+		parts = append(parts, c.Error+" ×"+plural.Number(c.Requests))
+	}
+	return strings.Join(parts, ", ")
+}
