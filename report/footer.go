@@ -71,6 +71,8 @@ func (t text) footer() {
 			t.row("faults", strings.Join(parts, ", "))
 		}
 	}
+	t.rowEach("outages", outageLines(t.in.Result, c.nemesis))
+	t.rowEach("stages", stageLines(t.in.Result))
 	t.rows("events", t.in.Reached)
 	t.rows("figures", programFigures(t.in))
 	checked := t.screen().Abridge(t.in.Result.Checked)

@@ -61,44 +61,45 @@ func HTML(w io.Writer, in Input) error {
 
 // view is the data for page.html.
 type view struct {
-	Title, Verdict string
-	Vacuous        bool   // Anomalies are the reasons for that verdict
-	Unproven       string // why a valid verdict is no proof
-	Input          Input
-	Facts          [][2]string
-	Troubles       [][2]string
-	Setting        string // the few facts that stand beside the title
-	Why            []string
-	Explanation    []story.Sentence
-	RuledOut       string
-	Kinds          []string
-	Looked, Not    []string // subjects that the checkers examined, and those that they could not
-	Anomalies      []anomalyView
-	More           int           // number of anomalies that are not shown
-	Permitted      []anomalyView // anomalies that the target's guarantees allow, one of each kind
-	PermittedKinds []string
-	Faults         []fault
-	MoreFaults     int // number of faults that are not shown
-	FaultKinds     []kindCount
-	Counts         []counts
-	Reasons        []reason
-	Drawing        drawing // of the explained anomaly
-	Shrink         string  // command that shrinks an invalid simulation, or ""
-	BugReport      string  // the text for a tracker, or ""
-	HasNemesis     bool
-	Coverage       []coverage
-	Shortfalls     []shortfall // of a vacuous run
-	Omissions      []string    // of the explorer
-	Ops            int         // number of ops in the history
-	Calls          int
-	Explorer       template.JS
-	Logs           []nodeLog
-	Files          []string
-	Stats          string
-	Policy         string
-	CSS            template.CSS
-	JS             template.JS
-	Parts          []partView
+	Title, Verdict  string
+	Vacuous         bool   // Anomalies are the reasons for that verdict
+	Unproven        string // why a valid verdict is no proof
+	Input           Input
+	Facts           [][2]string
+	Troubles        [][2]string
+	Outages, Stages [][]string // the cells of their tables
+	Setting         string     // the few facts that stand beside the title
+	Why             []string
+	Explanation     []story.Sentence
+	RuledOut        string
+	Kinds           []string
+	Looked, Not     []string // subjects that the checkers examined, and those that they could not
+	Anomalies       []anomalyView
+	More            int           // number of anomalies that are not shown
+	Permitted       []anomalyView // anomalies that the target's guarantees allow, one of each kind
+	PermittedKinds  []string
+	Faults          []fault
+	MoreFaults      int // number of faults that are not shown
+	FaultKinds      []kindCount
+	Counts          []counts
+	Reasons         []reason
+	Drawing         drawing // of the explained anomaly
+	Shrink          string  // command that shrinks an invalid simulation, or ""
+	BugReport       string  // the text for a tracker, or ""
+	HasNemesis      bool
+	Coverage        []coverage
+	Shortfalls      []shortfall // of a vacuous run
+	Omissions       []string    // of the explorer
+	Ops             int         // number of ops in the history
+	Calls           int
+	Explorer        template.JS
+	Logs            []nodeLog
+	Files           []string
+	Stats           string
+	Policy          string
+	CSS             template.CSS
+	JS              template.JS
+	Parts           []partView
 }
 
 // setting returns a phrase such as "sim · seed 7 · bug local-reads", or the name of a checked file.
@@ -187,6 +188,7 @@ func newView(in Input) view {
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir, secrets), Parts: parts(in.Result), Why: services.AnnotateAll(otherReasons(in.Result)), Unproven: unproven(in.Result),
 		Policy: policy, CSS: template.CSS(styles), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
+		Outages: outageRows(in), Stages: stageRows(in.Result),
 	}
 	for _, model := range models(in.History) {
 		v.Facts = append(v.Facts, [2]string{"fault model", model})

@@ -163,10 +163,10 @@ func (in Input) facts() [][2]string {
 }
 
 // troubles returns the circumstances that may explain few, failed or slow operations, each with
-// its name: an early end of the load, stalls of the harness, an overloaded machine, jumps of its clock, and outages and exits of nodes.
+// its name: an early end of the load, stalls of the harness, an overloaded machine, jumps of its clock, and exits of nodes.
 func (in Input) troubles() (all [][2]string) {
 	h := in.History
-	for _, t := range [][2]string{{"ended early", shorter(h)}, {"stalls", stalls(h)}, {"overload", load(h)}, {"client restarts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"outages", plain(away(in.Manifest, h))}, {"exits", plain(exits(h))}, {"corruption", plain(damages(h))}} {
+	for _, t := range [][2]string{{"ended early", shorter(h)}, {"stalls", stalls(h)}, {"overload", load(h)}, {"client restarts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"exits", plain(exits(h))}, {"corruption", plain(damages(h))}} {
 		if t[1] != "" {
 			all = append(all, [2]string{t[0], in.services().Annotate(t[1])})
 		}
@@ -196,27 +196,6 @@ func exits(h histories.History) string {
 		return ""
 	}
 	return clip(strings.Join(parts, ", "), textValue) + " (the process exited by itself, and was restarted: its log may say why)"
-}
-
-// away returns a sentence about the nodes that were unavailable for some time, or "".
-func away(m store.Manifest, h histories.History) string {
-	const most = 6
-	var parts []string
-	aways := tally.Aways
-	if m.System {
-		aways = tally.SystemAways
-	}
-	all := aways(h)
-	for _, a := range all[:min(len(all), most)] {
-		parts = append(parts, brief(a.For)+" at "+a.Node)
-	}
-	if more := len(all) - most; more > 0 {
-		parts = append(parts, fmt.Sprintf("and %d more", more))
-	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return "total time in which most requests failed or timed out: " + strings.Join(parts, ", ")
 }
 
 // clip returns s if it has at most n bytes. Else it returns the beginning of s, and its

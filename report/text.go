@@ -189,6 +189,14 @@ func (t text) rows(name string, phrases []string) {
 	}
 }
 
+// rowEach writes each phrase in a row of its own. It adds the services of nodes.
+func (t text) rowEach(name string, phrases []string) {
+	for _, phrase := range t.in.services().AnnotateAll(phrases) {
+		t.row(name, plain(phrase))
+		name = ""
+	}
+}
+
 // list writes phrases under a heading, one on each line. It adds the services of nodes.
 func (t text) list(heading string, phrases []string) {
 	if len(phrases) > 0 {
