@@ -78,6 +78,8 @@ type Seed struct {
 	Gaps  []sim.Gap `json:"gaps,omitempty"` // crash points, if the run had kills or power losses
 
 	Faults int `json:"faults,omitempty"` // verified injections of a run in containers
+	// Outages has the longest outage of each fault that had one, by the kind of the fault, or "none".
+	Outages map[string][]time.Duration `json:"outages,omitempty"`
 
 	Figures  []targets.Figure `json:"figures,omitempty"`  // of a benchmark, if the run is valid
 	Compared *compare.Result  `json:"compared,omitempty"` // if requested
@@ -174,6 +176,7 @@ func (res *Seed) judged(tr *run.Trial, columns []targets.Column, h histories.His
 func (res *Seed) SetResult(h histories.History, r checker.Result) {
 	res.Verdict, res.Kinds, res.Why = r.Verdict, run.Kinds(r), r.Why
 	res.Symptoms, res.Excused = append(Symptoms(h, r), standstills(h, r)...), r.ExcusedKinds
+	res.Outages = outagesOf(r)
 	res.Permits, res.Unproven, res.Otherwise, res.WhyOtherwise = nil, nil, nil, ""
 	if r.Verdict == checker.Invalid || res.StoodStill() {
 		res.setOtherwise(r)

@@ -60,6 +60,8 @@ type Tally struct {
 	ByFault []FaultTally `json:"by-fault,omitempty"`
 	// VacuousFaults are the elements of ByFault that keep the hunt from being valid. It is set at the end of the hunt.
 	VacuousFaults []FaultTally `json:"vacuous-faults,omitempty"`
+	// Outages describes the outages that clients saw, by the kind of the fault at their start, or "none".
+	Outages map[string]OutageTally `json:"outages,omitempty"`
 }
 
 // Reason explains why a seed has no verdict, is unproven, or had a second try.
@@ -91,6 +93,7 @@ func (t *Tally) add(r Seed, again bool) {
 	}
 	t.addGaps(r.Gaps)
 	t.countFaults(r)
+	t.countOutages(r)
 	switch {
 	case r.Error != "":
 		t.fail(r)
@@ -146,6 +149,9 @@ func (t *Tally) Add(others ...*Tally) {
 		addCounts(&t.UnprovenBy, o.UnprovenBy)
 		for _, f := range o.ByFault {
 			t.addFault(f)
+		}
+		for kind, outages := range o.Outages { // the order makes no difference
+			t.addOutages(kind, outages)
 		}
 		if o.Gaps != nil {
 			t.addGaps(o.Gaps.Classes)
@@ -318,6 +324,7 @@ func (t *Tally) String() string {
 	for _, kind := range slices.Sorted(maps.Keys(t.Permitted)) {
 		fmt.Fprintf(&b, "\n  permitted anomaly (it does not make a run invalid): %s in %s", kind, seeds(t.Permitted[kind]))
 	}
+	t.writeOutages(&b)
 	if t.Gaps != nil {
 		fmt.Fprintf(&b, "\n%s", t.Gaps)
 	}
