@@ -11,8 +11,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 )
 
@@ -173,12 +175,26 @@ func (g gap) with(text []byte, keep []*regexp.Regexp) gap {
 	return g
 }
 
+// omissionNote begins the line that stands for a gap.
+const omissionNote = "[torture omitted "
+
+// Omitted returns the times between which a log has lost its middle. ok is false if the log is whole.
+func Omitted(lines []Line) (from, to histories.Time, ok bool) {
+	for i, line := range lines {
+		if strings.HasPrefix(line.Text, omissionNote) {
+			next := slices.IndexFunc(lines[i:], func(l Line) bool { return l.Time > line.Time })
+			return line.Time, lines[i+max(next, 0)].Time, true
+		}
+	}
+	return 0, 0, false
+}
+
 // note returns the lines that stand for g in the log. inLine means that g begins within a line.
 func (g gap) note(inLine bool) (text []byte) {
 	if inLine {
 		text = append(text, '\n')
 	}
-	text = fmt.Appendf(text, "[torture omitted %d bytes here, since a log has at most %d MiB]\n", g.size, Limit>>20)
+	text = fmt.Appendf(text, omissionNote+"%d bytes here, since a log has at most %d MiB]\n", g.size, Limit>>20)
 	for _, line := range g.kept {
 		text = fmt.Appendf(text, "%s\n", line)
 	}
