@@ -31,7 +31,7 @@ const (
 )
 
 // quoteLogs adds to the anomalies what the nodes' logs say about them: the field Log, and the facts Crash,
-// Service and Quotes. A stall of workers also gets the fact Nodes. These change no verdict.
+// Service, Quotes and Surge. A stall of workers also gets the fact Nodes. These change no verdict.
 func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []checker.Anomaly, secrets *secret.Set) {
 	logged, _ := store.Dir(dir).Nodes() // the checker of logs reports an error
 	if len(anomalies) == 0 || len(logged) == 0 && tr.System == nil {
@@ -57,8 +57,13 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 			anomalies[i].Log, t = r.tail(a), r.ofCrash(slices.Max(a.Ops))
 		case traits.OutOfService:
 			t = r.ofOutage(a)
+		case traits.FailedRequests:
+			t.surge = r.surge(r.troubleBetween(slices.Min(a.Ops), slices.Max(a.Ops)))
 		case h.Process(a.Ops[0]).Client():
-			t = r.ofDamage(a, damage.Of(a))
+			d := damage.Of(a)
+			if t = r.ofDamage(a, d); d.Missing > 0 {
+				t.surge = r.surge(trouble{Period: r.troubleBetween(d.From, d.To).Period, calmOnly: true})
+			}
 		}
 		if traits.Crash == kinds.Exit { // an empty name tells this result from those of earlier revisions, which have none
 			facts.Add(fact.Crash.Is(t.crash))
@@ -69,6 +74,9 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 		if len(t.quotes) > 0 {
 			facts.Add(fact.Quotes.Is(t.quotes))
 		}
+		if t.surge != nil {
+			facts.Add(fact.Surge.Is(*t.surge))
+		}
 		anomalies[i].Facts = facts.Map
 	}
 }
@@ -78,6 +86,7 @@ type testimony struct {
 	culprit string // the node that crashed, fell silent or does not recover, or ""
 	crash   string // the name of its crash, or ""
 	quotes  []fact.Quote
+	surge   *fact.LogSurge
 }
 
 // A logReader reads the logs of one run. It reads each at most once, and only if an anomaly needs it.
@@ -89,13 +98,16 @@ type logReader struct {
 	secrets *secret.Set
 
 	logs    map[string]*nodeLog
-	crashes map[int]testimony // the results of ofCrash, which many anomalies may share
+	crashes map[int]testimony          // the results of ofCrash, which many anomalies may share
+	surges  map[trouble]*fact.LogSurge // those of surge
 	writes  func() []calmWrite
+	errors  func() []series
 }
 
 func newLogReader(dir store.Dir, nodes roster, h histories.History, secrets *secret.Set) *logReader {
 	r := &logReader{dir: dir, roster: nodes, h: h, line: timeline.Of(h), secrets: secrets, logs: map[string]*nodeLog{}, crashes: map[int]testimony{}}
 	r.writes = sync.OnceValue(func() []calmWrite { return calmWrites(h, r.line) })
+	r.errors, r.surges = sync.OnceValue(r.readErrors), map[trouble]*fact.LogSurge{}
 	return r
 }
 
@@ -128,21 +140,22 @@ func (r *logReader) readCrash(i int) testimony {
 	if !ok {
 		return testimony{culprit: node}
 	}
-	return testimony{node, report.Name(), p.quote(report, fact.SignCrash)}
+	return testimony{culprit: node, crash: report.Name(), quotes: p.quote(report, fact.SignCrash)}
 }
 
 // ofOutage returns the testimony about nodes that run, but do not do their work. The reason may lie in
 // such a node, or in an internal service behind it.
 func (r *logReader) ofOutage(a checker.Anomaly) testimony {
-	stuck, from, to := r.involved(a), r.h.Time(slices.Min(a.Ops)), r.h.Time(r.h.Len()-1)
+	last := r.h.Len() - 1
 	if kinds.TraitsOf(a.Kind).Overload.EndsWithLastOp() {
-		to = r.h.Time(slices.Max(a.Ops))
+		last = slices.Max(a.Ops)
 	}
+	stuck, from, to := r.involved(a), r.h.Time(slices.Min(a.Ops)), r.h.Time(last)
 	if fact.WholeSystem.In(a.Facts) {
 		stuck = r.roster.names(func(member) bool { return true })
 	}
-	var t testimony
-	witnesses := 0
+	trouble := r.troubleBetween(slices.Min(a.Ops), last)
+	t, witnesses := testimony{surge: r.surge(trouble)}, 0
 	for _, node := range r.withInternal(stuck) {
 		log := r.log(node)
 		silence := log.silence()
@@ -161,7 +174,7 @@ func (r *logReader) ofOutage(a checker.Anomaly) testimony {
 	}
 	// Errors are usual during faults, so only one from the time of the anomaly matters.
 	p := r.log(stuck[0]).incarnation(slices.Max(a.Ops)).since(from).until(to + lateOutput)
-	if report, ok := crashlog.LastError(p.texts()); ok && p.log.timed {
+	if report, ok := crashlog.LastError(p.texts()); ok && p.log.timed && t.surge == nil && !r.routine(trouble, stuck[0], report) {
 		t.quotes = p.quote(report, fact.SignError)
 	}
 	t.culprit = stuck[0]

@@ -145,7 +145,7 @@ func queueing(attempts int, queueMax time.Duration) design {
 
 func TestApplicationThatDoesNotRecoverUnderLoad(t *testing.T) {
 	short.Skip(t, "many runs of an application")
-	const stuck, storm = "as with a breaker that stays open", "suggests a storm of retries"
+	const stuck, storm = "so the pause did not help", "suggests a storm of retries"
 	writes := afterOutage(func(_ *applicationWorld, op histories.Op) bool { return !gen.ReadOnly(op) })
 	for seed := range uint64(3 * max(1, *rounds)) {
 		for name, c := range map[string]struct {

@@ -117,7 +117,21 @@ const (
 	Service Value[string] = "service"
 	// Quotes are the lines of the nodes' logs that matter for the anomaly. The lines of a node are in the order of its log.
 	Quotes Value[[]Quote] = "quotes"
+	// Surge is the error that began to fill the logs of a service during the anomaly or before it, and was rare until then.
+	Surge Value[LogSurge] = "surge"
 )
+
+// LogSurge is a series of occurrences of one error in the logs of a service.
+type LogSurge struct {
+	Nodes   []string      `json:"nodes"`           // the nodes that logged it, beginning with that of its first line
+	Number  int           `json:"number"`          // the number of its first line, from 1
+	Text    string        `json:"text"`            // the content of that line
+	Frame   string        `json:"frame,omitempty"` // the innermost frame of the system's own code in its stack
+	From    time.Duration `json:"from-ns"`         // the time of the run at which that line arrived
+	To      time.Duration `json:"to-ns"`           // the time of its last occurrence during the anomaly
+	Count   int           `json:"count"`           // the number of its occurrences between these times
+	Earlier int           `json:"earlier"`         // the number of those before
+}
 
 // Quote is a line of a node's log that matters for an anomaly.
 type Quote struct {

@@ -18,7 +18,7 @@ var contract = []Kind{
 
 var recovery = []Kind{
 	kind("lost-object", "an object that clients have used, such as a table or a queue, must still exist after the faults").note("The client reports a missing object with the error `object-gone`.").
-		with(Traits{Outage: true, Unserved: true, AfterFinalWait: true}),
+		with(Traits{Outage: true, FailedRequests: true, Unserved: true, AfterFinalWait: true}),
 	kind("no-recovery", "once the faults are over, every node must serve requests again within the recovery time").
 		with(Traits{Story: Unrecovered, Measure: Downtime, Outage: true, OutOfService: true, NeverResumes: true, Unserved: true, AfterFinalWait: true}),
 }
@@ -32,7 +32,7 @@ var replicas = []Kind{
 
 var answers = []Kind{
 	kind("late-answer", "a service that is up and reachable must answer or refuse each request within the time that it promises").note("Only for real systems that declare `answers-within`.").
-		with(Traits{Overload: DuringDelay}),
+		with(Traits{Overload: DuringDelay, FailedRequests: true}),
 }
 
 var outages = []Kind{

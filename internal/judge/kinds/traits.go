@@ -38,6 +38,9 @@ type Traits struct {
 	Outage bool
 	// OutOfService means that nodes run, but do not do their work. Their logs may show why.
 	OutOfService bool
+	// FailedRequests means that the first and the last op bound a period in which requests failed. The explanation quotes the
+	// error that filled the logs then. A kind with OutOfService gets that quotation too.
+	FailedRequests bool
 	// NeverResumes means that the system does not resume its work after the faults. The cause may lie outside the system.
 	NeverResumes bool
 	// InBackground means that the culprits are nodes without a port, which no op names.

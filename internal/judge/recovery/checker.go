@@ -272,8 +272,7 @@ func (p *Probe) afterPause(in scope) string {
 	case canaries.recovered():
 		return fmt.Sprintf("; after the load had paused for %v, %.0f of %.0f failed, which suggests a storm of retries or a backlog that the load sustains", paused, r.failed, r.all)
 	case canaries.degraded(canaries.laterHalf(), nil).odds > 0:
-		return fmt.Sprintf("; after the load had paused for %v, %.0f of %.0f still failed, as with a breaker that stays open, a pool of dead connections, or retries that last even longer",
-			paused, r.failed, r.all)
+		return fmt.Sprintf("; after the load had paused for %v, %.0f of %.0f still failed, so the pause did not help", paused, r.failed, r.all)
 	}
 	return ""
 }

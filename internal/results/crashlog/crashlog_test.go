@@ -25,6 +25,9 @@ func TestTranscripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			lines, code := linesOf(d.Input), 0
+			if d.Cmd == "errors" {
+				return namesOfErrors(lines)
+			}
 			d.MaybeScanArgs(t, "exit", &code)
 			find := map[string]func([]string) (Report, bool){
 				"cause":      func(lines []string) (Report, bool) { return Cause(lines, code) },
@@ -38,6 +41,14 @@ func TestTranscripts(t *testing.T) {
 			return quoted(find, lines)
 		})
 	})
+}
+
+// namesOfErrors returns the line and the name of each error.
+func namesOfErrors(lines []string) (text string) {
+	for _, r := range Errors(lines) {
+		text += fmt.Sprintf("%d: %s\n", r.Message[len(r.Message)-1]+1, r.Name())
+	}
+	return text
 }
 
 // quoted returns the name and the lines of the report that find returns.
@@ -60,6 +71,7 @@ func FuzzReports(f *testing.F) {
 		quoted(func(lines []string) (Report, bool) { return Cause(lines, code) }, lines)
 		quoted(Uncaught, lines)
 		quoted(LastError, lines)
+		namesOfErrors(lines)
 	})
 }
 

@@ -122,7 +122,12 @@ func complaint(lines []string) (Report, bool) {
 		i--
 	}
 	e := parseEntry(lineAt(lines, i))
-	return e.report(i), e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
+	return e.report(i), e.fails()
+}
+
+// fails reports whether e tells of a failure, by its level or else by its words.
+func (e entry) fails() bool {
+	return e.text != "" && (e.level >= errorLevel || e.level == noLevel && failure.MatchString(e.text))
 }
 
 var (
