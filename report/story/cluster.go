@@ -9,6 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/nodename"
+	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/rollout"
 	"github.com/torture-harness/torture/internal/data/timeline"
 )
@@ -41,15 +43,21 @@ type role struct {
 type outage struct {
 	histories.Crash
 	node           string
-	crash, restart int  // restart is histories.Never if there is none
-	again          bool // the node crashed once more while it started
+	crash, restart int   // restart is histories.Never if there is none
+	again          bool  // the node crashed once more while it started
+	relapses       []int // further unprompted crashes, each soon after a restart; restart is then the last one
+}
+
+// unprompted reports whether the process ended without a fault that ends processes.
+func (o outage) unprompted() bool {
+	return o.Kind != "" && o.Kind != diskfault.Repair && faultkind.Of(o.Kind).Name == ""
 }
 
 func newCluster(r Run) *cluster {
 	h := r.History
 	c := &cluster{Run: r, h: h, line: timeline.Of(h), versions: rollout.In(h), known: map[string]bool{}, recorded: map[string]bool{}, named: map[string]role{}}
 	for _, crash := range c.line.Crashes {
-		c.outages = append(c.outages, outage{decode[histories.Crash](h.Value(crash.From)), crash.Node, crash.From, crash.To, false})
+		c.outages = append(c.outages, outage{Crash: decode[histories.Crash](h.Value(crash.From)), node: crash.Node, crash: crash.From, restart: crash.To})
 		c.roles = append(c.roles, role{node: crash.Node, op: crash.From})
 	}
 	for i := range h.Len() {

@@ -108,6 +108,19 @@ func (s *scene) wholeDamage() string {
 	return told
 }
 
+// soleWriterMin is the least number of missing writes for which their common node is told. Fewer often share one by chance.
+const soleWriterMin = 4
+
+// soleWriter returns a sentence that follows wholeDamage if the missing writes are those of one node, or else "".
+func (s *scene) soleWriter() string {
+	d := s.harm
+	if d.Writer == "" || d.Missing < soleWriterMin || d.Unit == extent.Changes {
+		return ""
+	}
+	return fmt.Sprintf(". Only writes that %s acknowledged are affected, from %s to %s",
+		s.mention(d.Writer, role{}), s.time(d.Stretches[0].From), s.time(d.Stretches[len(d.Stretches)-1].To))
+}
+
 func byNumber(n int, one, several string) string {
 	if n == 1 {
 		return one

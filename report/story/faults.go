@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/timeline"
@@ -28,6 +29,7 @@ type disturbance struct {
 	mild     bool     // it keeps no node from working, or was not verified
 	lasting  bool     // a node lost its memory, which can show much later
 	crash    bool     // it is an outage
+	exits    int      // the number of its crashes that torture did not inject
 	kind     string
 	text     func() string // a clause with its times
 	effect   func() string // a clause without them
@@ -113,7 +115,7 @@ func (s *scene) injected() (all []disturbance) {
 			s.outages[next].Kind == iv.Kind && s.outages[next].crash <= d.to && slices.Contains(f.Targets, s.outages[next].node)) {
 			continue
 		}
-		if toldAsDamage(iv) || f.Kind == nemesis.Upgrade && iv.Verified {
+		if toldAsDamage(iv) || migrates(f) || f.Kind == nemesis.Upgrade && iv.Verified {
 			continue
 		}
 		d.mild = !iv.Verified || !faultkind.Cuts(f.Kind) && !faultkind.Suspends(f.Kind) && !faultkind.Of(f.Kind).Connections
@@ -128,7 +130,7 @@ func (s *scene) injected() (all []disturbance) {
 		}
 		all = append(all, d)
 	}
-	return append(all, s.migrations()...)
+	return append(all, s.migrated()...)
 }
 
 // specOf returns as much of the description of f as is well-formed.
@@ -218,7 +220,9 @@ func (s *scene) crashes() (all []disturbance) {
 	for _, g := range groups {
 		d := disturbance{from: g[0].crash, lasting: true, crash: true}
 		for _, o := range g {
-			d.nodes, d.to = append(d.nodes, o.node), max(d.to, o.restart)
+			if d.nodes, d.to = append(d.nodes, o.node), max(d.to, o.restart); o.unprompted() {
+				d.exits += 1 + len(o.relapses)
+			}
 		}
 		d.text = func() string { return s.outage(g, d) + s.lostName(g) + s.lostInOutage(g) }
 		d.kind, d.effect = g[0].Kind, func() string { return s.subject(d.nodes, g[0].crash-1, s.crashVerb(g[0])) }
@@ -228,7 +232,7 @@ func (s *scene) crashes() (all []disturbance) {
 }
 
 // downtimes returns the outages that matter. A crash at the instant of a restart prolongs the
-// outage before it.
+// outage before it. So does an unprompted crash soon after the restart from another.
 func (s *scene) downtimes() (all []outage) {
 	latest := map[string]int{}
 	for _, o := range s.outages {
@@ -239,6 +243,10 @@ func (s *scene) downtimes() (all []outage) {
 			all[i].restart, all[i].again = o.restart, true
 			continue
 		}
+		if i, ok := latest[o.node]; ok && s.timed() && all[i].Kind == o.Kind && all[i].restart < o.crash && o.unprompted() && s.between(all[i].restart, o.crash) <= restartNear {
+			all[i].restart, all[i].relapses = o.restart, append(all[i].relapses, o.crash)
+			continue
+		}
 		latest[o.node] = len(all)
 		all = append(all, o)
 	}
@@ -247,7 +255,7 @@ func (s *scene) downtimes() (all []outage) {
 
 func (s *scene) joins(group []outage, o outage) bool {
 	return len(group) < opsMax && !slices.ContainsFunc(group, func(g outage) bool {
-		return g.Kind != o.Kind || g.node == o.node || g.restart < o.crash || s.between(g.crash, o.crash) > together ||
+		return g.Kind != o.Kind || g.node == o.node || g.relapses != nil || o.relapses != nil || g.restart < o.crash || s.between(g.crash, o.crash) > together ||
 			s.back(g.restart) != s.back(o.restart) || s.upgradedIn(g) != s.upgradedIn(o)
 	})
 }
@@ -271,6 +279,9 @@ func (s *scene) outage(group []outage, d disturbance) string {
 	o := group[0]
 	verb := s.crashVerb(o)
 	when, by := s.at(o.crash), "at"
+	if n := len(o.relapses); n > 0 {
+		return fmt.Sprintf("%s %s between %s and %s", s.subject(d.nodes, o.crash-1, verb), plural.Count(n+1, "time"), s.time(o.crash), s.time(o.relapses[n-1]))
+	}
 	if last := group[len(group)-1].crash; s.time(last) != s.time(o.crash) {
 		when = "between " + s.time(o.crash) + " and " + s.time(last)
 	}

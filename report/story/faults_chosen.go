@@ -36,18 +36,18 @@ func (s *scene) chooseFaults() (c choice) {
 	switch injections := len(s.line.Faults); {
 	case len(earlier) == 0:
 	case len(all) <= faultsMax || injections > 0 && injections <= faultsMax && len(all) <= linesMax: // a fault may cause several outages
-		c.heading, c.told = "All faults of the run", earlier
-		if len(all) == 1 && s.links() == "" {
+		c.heading, c.told = "All "+nouns(all)+" of the run", earlier
+		if len(all) == 1 && all[0].exits == 0 && s.links() == "" {
 			c.heading = "The only fault of the run"
 		}
 		c.later = slices.DeleteFunc(all, func(d disturbance) bool { return s.matters(d.from) })
 	case edges != nil:
 		c.told = s.atEdges(all, edges)
-		c.heading = nearestHeading(len(c.told), edge, len(all), "in the run")
+		c.heading = nearestHeading(len(c.told), edge, all, "in the run")
 	default:
-		c.told, c.heading = s.nearAnomaly(earlier), "All faults "+until
+		c.told, c.heading = s.nearAnomaly(earlier), "All "+nouns(earlier)+" "+until
 		if len(c.told) < len(earlier) {
-			c.heading = nearestHeading(len(c.told), "the anomaly", len(earlier), until)
+			c.heading = nearestHeading(len(c.told), "the anomaly", earlier, until)
 		}
 	}
 	for _, some := range [][]disturbance{c.told, c.later} {
@@ -56,8 +56,26 @@ func (s *scene) chooseFaults() (c choice) {
 	return c
 }
 
-func nearestHeading(told int, what string, total int, until string) string {
-	return fmt.Sprintf("Of %s %s, %s nearest to %s", plural.Count(total, "fault"), until, byNumber(told, "this one is", "these are"), what)
+func nearestHeading(told int, what string, all []disturbance, until string) string {
+	faults, exits := census(all)
+	counts := appendSome(appendSome(nil, optional(faults > 0, plural.Count(faults, "fault"))), optional(exits > 0, plural.Count(exits, "unplanned exit")))
+	return fmt.Sprintf("Of %s %s, %s nearest to %s", list(counts), until, byNumber(told, "this one is", "these are"), what)
+}
+
+// census returns the number of injected faults among the disturbances, and that of the crashes that torture did not inject.
+func census(all []disturbance) (faults, exits int) {
+	for _, d := range all {
+		if exits += d.exits; d.exits == 0 {
+			faults++
+		}
+	}
+	return faults, exits
+}
+
+// nouns returns the words for the disturbances, without their numbers.
+func nouns(all []disturbance) string {
+	faults, exits := census(all)
+	return list(appendSome(appendSome(nil, optional(faults > 0, "faults")), optional(exits > 0, "unplanned exits")))
 }
 
 // atEdges returns the disturbances that are nearest to the edges of the damage. The crash that explains a

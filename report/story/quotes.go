@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -30,6 +31,26 @@ func (s *scene) fromLogs() (told []Sentence) {
 		quotes = quotes[n:]
 	}
 	return told
+}
+
+// surge returns a sentence about the error that began to fill the logs, or "".
+func (s *scene) surge() string {
+	e, ok := fact.Surge.In(s.Facts)
+	if !ok || len(e.Nodes) == 0 {
+		return ""
+	}
+	told := fmt.Sprintf("An error began to fill the log of %s at %s (line %d): %s", s.mentionVictim(e.Nodes[0], role{}), logTime(e.From), e.Number, inQuotes(fact.Quote{Text: e.Text}))
+	if e.Frame != "" {
+		told += ", in " + inQuotes(fact.Quote{Text: e.Frame})
+	}
+	loggers, earlier := "It was logged", "never"
+	if len(e.Nodes) > 1 {
+		loggers = s.names(e.Nodes, -1) + " logged it"
+	}
+	if e.Earlier > 0 {
+		earlier = plural.Count(e.Earlier, "time")
+	}
+	return told + fmt.Sprintf(". %s %s until %s, and %s before", loggers, plural.Number(e.Count)+" times", logTime(e.To), earlier)
 }
 
 // silence returns the sentence about the last line before a silence.

@@ -75,9 +75,9 @@ func Explain(r Run, anomalies []checker.Anomaly) []Sentence {
 	if r.byJudge(s.Anomaly) {
 		return s.retoldFromJudge()
 	}
-	whole, explained := sentences(s.measured(damage).wholeDamage()), s.toldAs()
+	whole, explained := sentences(s.measured(damage).wholeDamage()+s.soleWriter()), s.toldAs()
 	told := s.events(templates[kinds.TraitsOf(explained.Kind).Story])
-	told = append(told, s.fromLogs()...)
+	told = slices.Concat(told, sentences(s.duringMigration(), s.primaries(), s.surge()), s.fromLogs())
 	told = append(told, slices.Concat(sentences(s.damages()), s.faults(), sentences(s.versionsThen()))...)
 	rule := r.rule(explained)
 	if rule != "" {

@@ -2,8 +2,13 @@ package story
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/extent"
+	"github.com/torture-harness/torture/nemesis"
 )
 
 // versionsMax is the greatest length of the list of versions.
@@ -15,11 +20,21 @@ func (s *scene) versionsThen() string {
 	if len(s.versions) == 0 {
 		return ""
 	}
-	at := func(i int) string { return "Versions " + s.at(i) + ": " + clip(s.versions.At(i).String(), versionsMax) }
+	m, migrated := s.migration()
+	at := func(i int) string {
+		versions := s.versions.At(i)
+		if migrated && m.From <= i && i < m.To { // its jobs have neither version
+			if versions = slices.DeleteFunc(versions, func(v rollout.Version) bool { return v.Job }); len(versions) == 0 {
+				return ""
+			}
+			return "Versions " + s.at(i) + ", during the migration: " + clip(versions.String(), versionsMax)
+		}
+		return "Versions " + s.at(i) + ": " + clip(versions.String(), versionsMax)
+	}
 	if len(s.ops) == 0 || slices.Equal(s.versions.At(s.ops[0]), s.versions.At(s.last)) {
 		return at(s.last)
 	}
-	return at(s.ops[0]) + ". " + at(s.last)
+	return strings.Join(appendSome(appendSome(nil, at(s.ops[0])), at(s.last)), ". ")
 }
 
 // upgradedIn returns the version that the node has got during the outage o, or "" if it has kept its version.
@@ -32,17 +47,96 @@ func (s *scene) upgradedIn(o outage) string {
 	return ""
 }
 
-// migrations returns an event for each job that has run in its next version.
-func (s *scene) migrations() (all []disturbance) {
-	for _, v := range s.versions {
-		if !v.Job || v.Next != "" || !s.matters(v.Index) {
-			continue
+// A migration is the period in which the jobs ran in their next version. It lasts until histories.Never if the history ends first.
+type migration struct {
+	timeline.Period[int]
+	failed bool
+}
+
+// migrates reports whether f is the step of an upgrade that only runs the jobs.
+func migrates(f nemesis.Fault) bool {
+	return f.Kind == nemesis.Upgrade && f.Params.Shape == rollout.Migrate
+}
+
+// migration returns the migration of the run, if it has begun. In a schedule without that step, the first replacement of a node begins with it.
+func (c *cluster) migration() (_ migration, ok bool) {
+	for _, f := range c.line.Faults.OfKind(rollout.Kind) {
+		m, own := migration{Period: timeline.Period[int]{From: f.Inject, To: histories.Never}}, migrates(specOf(f))
+		for _, v := range c.versions {
+			if v.Job && v.Next == "" && f.Possibly.Contains(v.Index) {
+				m.To = v.Index
+			}
 		}
-		effect := "the job " + clip(v.Name, 60) + " ran in its next version"
-		all = append(all, disturbance{
-			from: v.Index, to: v.Index, nodes: s.nodes, lasting: true, kind: rollout.Kind,
-			effect: func() string { return effect }, text: func() string { return effect + " " + s.at(v.Index) },
-		})
+		if done := c.h.Pair(f.Inject); own && done >= 0 && (!f.Verified || m.To == histories.Never) {
+			m.To, m.failed = done, !f.Verified
+		}
+		if own || m.To != histories.Never {
+			return m, true
+		}
 	}
-	return all
+	return migration{}, false
+}
+
+// migrationName returns the words for the migration, with its jobs.
+func (c *cluster) migrationName() string {
+	var jobs []string
+	for _, v := range c.versions.At(0) {
+		if v.Job {
+			jobs = append(jobs, clip(v.Name, 60))
+		}
+	}
+	return "the migration" + optional(jobs != nil, " ("+byNumber(len(jobs), "job ", "jobs ")+list(jobs)+")")
+}
+
+// course returns a predicate with the start and the end of m. It has the end even if that follows the anomaly.
+func (s *scene) course(m migration) string {
+	switch {
+	case m.To == histories.Never:
+		return "began " + s.at(m.From) + " and did not end in the run"
+	case m.failed:
+		return "began " + s.at(m.From) + " and failed " + s.at(m.To)
+	}
+	return "ran from " + s.time(m.From) + " to " + s.time(m.To)
+}
+
+// migrated returns the migration as a disturbance, if it began early enough to bear on the anomaly.
+// Its effect has the times too, since a drawing may end before the migration does.
+func (s *scene) migrated() []disturbance {
+	m, ok := s.migration()
+	if !ok || !s.matters(m.From) {
+		return nil
+	}
+	text := func() string { return s.migrationName() + " " + s.course(m) }
+	return []disturbance{{from: m.From, to: m.To, nodes: s.nodes, lasting: true, kind: rollout.Kind, effect: text, text: text}}
+}
+
+// duringMigration returns a sentence about the missing writes or the failed request that the migration overlaps, or "".
+func (s *scene) duringMigration() string {
+	m, ok := s.migration()
+	if !ok {
+		return ""
+	}
+	during := " during the migration"
+	if !slices.ContainsFunc(s.chooseFaults().told, func(d disturbance) bool { return d.from == m.From }) {
+		during += ", which " + s.course(m)
+	}
+	overlaps := func(i int) bool { return s.h.Process(i).Client() && m.Overlaps(s.begin(i), max(i, s.h.Pair(i))) }
+	if all := s.harm.Stretches; all != nil {
+		switch {
+		case overlaps(all[0].From) && overlaps(all[len(all)-1].To):
+			return byNumber(s.harm.Missing, "The missing write was", "All missing writes were") + " made" + during
+		case slices.ContainsFunc(all, func(st extent.Stretch) bool { return overlaps(st.From) || overlaps(st.To) }):
+			return "Some of the missing writes were made" + during
+		}
+	}
+	ofRequests := s.traits().FailedRequests && len(s.ops) > 0
+	for i := s.first; i <= s.last; i++ {
+		if end := max(i, s.h.Pair(i)); overlaps(i) && s.h.Type(end) != histories.OK && (ofRequests || s.proves(i)) {
+			return "The request " + s.request(i) + " failed " + s.at(end) + s.quotedError(end) + ". It was under way" + during
+		}
+	}
+	if i := slices.IndexFunc(s.ops, overlaps); i >= 0 && ofRequests { // its answer came late
+		return "The request " + s.request(s.ops[i]) + " was under way" + during
+	}
+	return ""
 }

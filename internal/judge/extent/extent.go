@@ -80,6 +80,8 @@ type Damage struct {
 	Later int
 	// Node is the node that differs from the others, if the shape is OneNode and the history shows which one it is.
 	Node string
+	// Writer is the node that acknowledged all missing writes, if the system has kept those of other nodes.
+	Writer string
 	// From and To are the ops at the edges of the damage. For a loss, they acknowledge the first and the last
 	// missing write. For a Tail, From is its first write, and To is histories.Never. For Requests, From is the
 	// last one that succeeded, and To is the anomaly's last op.

@@ -184,7 +184,7 @@ func (l *ledger) settle(line *timeline.Timeline) *ledger {
 		for i, e := range owed {
 			fates[i] = fate{op: e.End, missing: missing(e), unread: e.unread(), seen: e.seen >= 0, ignored: !working && e.missing() && e.ignored(crashes)}
 		}
-		d := lossOf(l.unit, fates)
+		d := lossOf(l.h, l.unit, fates)
 		if d.Missing > 0 {
 			d.Words = l.declared.Loss
 		}

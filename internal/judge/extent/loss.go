@@ -1,6 +1,10 @@
 package extent
 
-import "github.com/torture-harness/torture/histories"
+import (
+	"slices"
+
+	"github.com/torture-harness/torture/histories"
+)
 
 const (
 	// tailMin is the least number of ignored writes in a tail. Fewer may be single losses that happen to come last.
@@ -22,7 +26,7 @@ type fate struct {
 }
 
 // lossOf returns the damage that the fates show, with the shape Tail or Gaps. They must be sorted by their ops.
-func lossOf(unit Unit, fates []fate) Damage {
+func lossOf(h histories.History, unit Unit, fates []fate) Damage {
 	d, start := Damage{Shape: Gaps, Unit: unit, Of: len(fates)}, tailStart(fates)
 	kept, unread := 0, 0 // since the last missing write
 	for i, f := range fates {
@@ -48,12 +52,24 @@ func lossOf(unit Unit, fates []fate) Damage {
 		return Damage{}
 	}
 	last := &d.Stretches[len(d.Stretches)-1]
+	d.Writer = soleWriter(h, fates)
 	d.From, d.To, d.Later = d.Stretches[0].From, last.To, kept
 	if start < len(fates) {
 		d.Shape, d.From, d.To = Tail, last.From, histories.Never
 		last.Kept, last.Unread = last.Kept+kept, last.Unread+unread
 	}
 	return d
+}
+
+// soleWriter returns the node that acknowledged all missing writes. It returns "" if there is none, or if no write at another node was kept.
+func soleWriter(h histories.History, fates []fate) string {
+	node := func(f fate) string { return h.Node(invocation(h, f.op)) }
+	writer := node(fates[slices.IndexFunc(fates, func(f fate) bool { return f.missing })])
+	others := slices.DeleteFunc(slices.Clone(fates), func(f fate) bool { return f.unread || node(f) == writer })
+	if len(others) == 0 || slices.ContainsFunc(others, func(f fate) bool { return f.missing }) {
+		return ""
+	}
+	return writer
 }
 
 // tailStart returns the index of the first write of the tail, or len(fates) if there is no tail.

@@ -238,7 +238,7 @@ func (all *registers) measure() {
 		for i, u := range owed {
 			fates[i] = fate{op: u.End, missing: missing(u)}
 		}
-		return lossOf(Writes, fates)
+		return lossOf(all.h, Writes, fates)
 	}
 	if all.losing > all.lagging {
 		all.lost = measure(func(u *update) bool { return u.undone })

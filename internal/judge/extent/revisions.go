@@ -105,7 +105,7 @@ func (x *Index) undoneWrites(shared bool, from, to int) Damage {
 		least, ok := lowest[key(c)]
 		fates[i] = fate{op: c.End, missing: ok && least <= c.revision}
 	}
-	if d := lossOf(Writes, fates); d.Missing > 0 {
+	if d := lossOf(x.h, Writes, fates); d.Missing > 0 {
 		return d
 	}
 	return Damage{Shape: Gaps, From: from, To: to}

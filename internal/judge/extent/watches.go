@@ -45,7 +45,7 @@ func readSkips(h histories.History, changes []change) skips {
 			fates[i].missing = true
 		}
 	}
-	s.deletes, s.others = lossOf(Changes, deletes), lossOf(Changes, others)
+	s.deletes, s.others = lossOf(h, Changes, deletes), lossOf(h, Changes, others)
 	s.deletes.Shape, s.others.Shape = Deletes, Updates
 	return s
 }
