@@ -73,6 +73,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	if err != nil {
 		return err
 	}
+	s.Drill.Arm(tr)
 	m := tr.Manifest
 	if why != "" {
 		fmt.Fprintf(fitted(a.stderr), "in %s, since %s\n", place.Title, why)

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/hunts/reduce"
 	"github.com/torture-harness/torture/run"
@@ -46,6 +47,9 @@ or that of --bin.` + exitStatus + seeAlso("run-files"),
 			}
 			if small := filepath.Clean(args[0]) + "-shrunk"; exists(small) {
 				return fmt.Errorf("%[1]s exists already. Remove %[1]s to shrink %[2]s again, or shrink %[1]s further", small, args[0])
+			}
+			if tr.Manifest.Drill != nil {
+				return fmt.Errorf("%s: %w", args[0], drill.ErrStored)
 			}
 			if tr.Place.External {
 				return fmt.Errorf("%s is a run with --at, which has no faults to remove. Try a shorter --time-limit", args[0])

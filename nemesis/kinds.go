@@ -233,6 +233,9 @@ func ParseKind(s string) (Kind, error) {
 	if _, ok := table[Kind(s)]; ok {
 		return Kind(s), nil
 	}
+	if faultkind.Of(s).UserCommand {
+		return "", fmt.Errorf("fault %q runs a command, which only the command line may name: pass --at with --fault COMMAND", s)
+	}
 	return "", fmt.Errorf("fault %q is unknown: want one of %v", s, allKinds)
 }
 

@@ -12,13 +12,16 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 )
 
 // checkParams returns an error if params, a JSON object, has a parameter that faults
 // of kind k do not have.
 func (k Kind) checkParams(params []byte) error {
 	var given map[string]json.RawMessage
-	if _, err := ParseKind(string(k)); err != nil || json.Unmarshal(params, &given) != nil {
+	if _, err := ParseKind(string(k)); faultkind.Of(k).UserCommand {
+		return err // no Fault may hold such a command
+	} else if err != nil || json.Unmarshal(params, &given) != nil {
 		return nil // another error says what is wrong
 	}
 	delete(given, "trigger") // every kind can have one

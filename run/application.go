@@ -26,17 +26,17 @@ func (tr *Trial) recognizeApplication(isNew bool) {
 	tr.faults.Pace.Dependencies = tr.dependencies()
 }
 
-// underLoad returns the time within which an application must serve its load after the last cure, or 0 for
-// any other system. It equals the time that final operations leave a system.
+// underLoad returns the time within which an application, or the system of a drill, must serve its load after the last
+// cure. It is 0 for any other system. It equals the time that final operations leave a system.
 func (tr *Trial) underLoad() time.Duration {
-	if tr.dependencies() == nil {
+	if tr.dependencies() == nil && !tr.drills() {
 		return 0
 	}
 	return tr.Manifest.Recovery + tr.finalPatience()
 }
 
-// withAftermath returns the phases before the recovery. For an application, the load of the main phase goes
-// on until it has recovered.
+// withAftermath returns the phases before the recovery. For an application or a drill, the load of the main phase goes
+// on until the system has recovered.
 func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canaries *canary.Phase) []gen.Generator {
 	if tr.underLoad() == 0 {
 		return []gen.Generator{main}

@@ -6,6 +6,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/workloads/canary"
 	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/nemesis"
@@ -36,6 +37,8 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 	}
 	faults := gen.Generator(nil)
 	switch {
+	case tr.drills():
+		faults = drill.Generator(m, start)
 	case tr.Script != nil:
 		faults = tr.subject().aim(nemesis.Script(tr.Script, start.Add(m.TimeLimit)))
 	case len(tr.kinds) > 0:

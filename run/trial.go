@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/worlds/programs"
@@ -179,7 +180,7 @@ func (tr *Trial) complete() store.Manifest {
 	defaults(&m.Clients, crowd(cmp.Or(tr.Workload.ClientsPerNode, 2)*m.Nodes, wait, p.Timeout))
 	defaults(&m.Rate, cmp.Or(tr.Workload.Rate, 100))
 	if m.Recovery == 0 {
-		m.EarlyRecovery, m.DefaultRecovery = m.System && !p.External, m.System
+		m.EarlyRecovery, m.DefaultRecovery = m.System && (!p.External || tr.drills()), m.System
 	}
 	defaults(&m.Recovery, 10*time.Second)
 	defaults(&m.Timeout, wait)
@@ -240,6 +241,9 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 	p.Nemeses = tr.faults.Processes()
 	if tr.Script != nil {
 		p.Nemeses = nemesis.ScriptProcesses(tr.Script)
+	}
+	if tr.drills() {
+		p.Nemeses = append(p.Nemeses, drill.Kind.Process())
 	}
 	if slices.ContainsFunc(nemesis.Kinds, func(k nemesis.Kind) bool { return k.Petitions() && slices.Contains(p.Nemeses, k.Process()) }) {
 		p.Nemeses = append(p.Nemeses, nemesis.Administrator)

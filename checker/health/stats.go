@@ -256,6 +256,8 @@ func (s *stats) faults(h histories.History) {
 		table[kind] = map[string]int{"injected": injected, "verified": verified, "cured": cured, "operations": during}
 		switch {
 		case (injected == 0 || verified > 0 && during < s.o.MinOps) && s.excusedKind(kind, s.line.Damage):
+		case injected > 0 && faults[0].Traits().UserCommand:
+			s.Skipped("the fault itself: torture cannot verify what the command of --fault did")
 		case injected == 0:
 			s.With(fact.Injected.Is(injected)).Emptyf("fault-not-verified:"+kind, "no %s fault was injected", kind)
 		case verified == 0:

@@ -43,6 +43,8 @@ type Manifest struct {
 	Triggers []string `json:"triggers,omitempty"` // events at which faults fall, each as a value of --trigger
 	Sequence string   `json:"sequence,omitempty"` // sequence of faults whose rounds replace the random faults
 
+	Drill *Drill `json:"drill,omitempty"` // nil unless the run's fault is a command of the user, as with --fault
+
 	Rate      float64       `json:"rate"`            // operations per second, all clients together
 	TimeLimit time.Duration `json:"time-limit"`      // duration of the main phase, with clients and faults, ns
 	Quiet     time.Duration `json:"quiet,omitempty"` // length of the last part of TimeLimit, in which clients pause while faults continue, ns
@@ -116,6 +118,13 @@ type Manifest struct {
 	Revision string    `json:"revision,omitempty"` // revision of torture's source, with "+dirty" if it was changed
 	Build    string    `json:"build,omitempty"`    // first digits of the program's SHA-256
 	Started  time.Time `json:"started"`
+}
+
+// Drill has the shell commands of a drill, with their secrets masked. They serve only the reader: torture never
+// executes a command that it has read from a manifest's Drill.
+type Drill struct {
+	Fault string `json:"fault"`
+	Heal  string `json:"heal,omitempty"` // "": the system had to recover by itself
 }
 
 // Program describes the program of a simulated run. Its command is the flag bin in Manifest.Flags.

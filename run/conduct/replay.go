@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/loadend"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/report"
@@ -72,6 +73,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 		}
 		m, script, lines = *s.Run, s.Ops, numbers
 		m.Schedule = true
+	}
+	if m.Drill != nil {
+		return nil, fmt.Errorf("%s: %w", path, drill.ErrStored)
 	}
 	dir := path
 	if !info.IsDir() {

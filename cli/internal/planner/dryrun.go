@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
@@ -54,11 +55,16 @@ func (p Planner) DryRun(t targets.Target, s spec.Spec, project compose.Project) 
 	}
 	m := tr.Manifest
 	d.Command, d.Target, d.World, d.Aim, d.Schedule = s.Command, t.Name, m.World, m.Aim, s.Schedule
-	d.Nodes, d.Faults, d.Workload, d.Clients, d.Budget, d.TimeLimit = m.Nodes, append([]string{}, m.Nemesis...), m.Workload, m.Clients, m.Budget, m.TimeLimit
+	d.Nodes, d.Faults, d.Workload, d.Clients, d.Budget, d.TimeLimit = m.Nodes, append([]string{}, drill.Faults(m)...), m.Workload, m.Clients, m.Budget, m.TimeLimit
 	if s.Command == spec.Hunt {
 		d.describeHunt(s)
 	} else if m.Swarm {
 		d.Seed = &m.Seed
+	}
+	if m.Drill != nil {
+		if note(fmt.Sprintf("after %v of load, a run would execute: %s", drill.Calm(m), m.Drill.Fault)); m.Drill.Heal != "" {
+			note(fmt.Sprintf("%v after the end of that command, it would execute: %s", m.Interval, m.Drill.Heal))
+		}
 	}
 	if tr.System != nil {
 		if err := p.checkImages(*tr.System); err != nil {

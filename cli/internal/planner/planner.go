@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -106,7 +107,7 @@ func (p Planner) Run(t targets.Target, s spec.Spec, engine campaign.Engine, warn
 		warn(note)
 	}
 	p.warnOfRunShortage(tr, warn)
-	return tr, m.Nemesis, nil
+	return tr, drill.Faults(m), nil
 }
 
 // givenSettings returns the settings of a run before its seed draws any, and a note for the user. With --swarm, a real

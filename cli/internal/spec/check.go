@@ -120,6 +120,9 @@ func (s Spec) checkPods() error {
 // CheckSystem returns an error unless s describes one system of the user. program names torture in
 // the error. dashed says that all arguments follow "--".
 func (s Spec) CheckSystem(program string, dashed bool) error {
+	if err := s.checkDrill(); err != nil {
+		return err
+	}
 	if s.Given("at") {
 		return s.checkAt(program)
 	}
@@ -148,6 +151,9 @@ func (s Spec) checkAt(program string) error {
 	if s.Nemesis == "none" {
 		s = s.keeping(not(named("nemesis")))
 	}
+	if s.Given("heal") {
+		s = s.keeping(not(named("interval")))
+	}
 	fault, start := s.firstGiven(having(injects)), s.firstGiven(having(starts))
 	switch own := s.System; {
 	case len(own.At) == 0:
@@ -157,7 +163,7 @@ func (s Spec) checkAt(program string) error {
 	case strings.TrimSpace(own.Client) == "":
 		return noClient(program)
 	case fault != "":
-		return fmt.Errorf("--%s: torture cannot inject faults into a system that already runs. Leave the flag out, or pass --compose in place of --at", fault)
+		return fmt.Errorf("--%s: torture cannot inject faults into a system that already runs. Leave the flag out, or pass --compose in place of --at. --fault COMMAND runs a fault of your own", fault)
 	case start != "":
 		return fmt.Errorf("--%s is for nodes that torture starts, and those of --at run already. Pass only one of the two flags", start)
 	}

@@ -21,7 +21,7 @@ import (
 // the user did not give stays zero, so that a planted bug or a hunt's seed can set it.
 // note tells the user of a setting that was adapted to the cluster, or is "".
 func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, note string, err error) {
-	m = s.Base
+	m = s.withDrill(s.Base, place)
 	if s.Given("read-share") {
 		m.ReadShare = &s.ReadShare
 	}

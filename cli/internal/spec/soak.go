@@ -19,8 +19,12 @@ func (s Spec) External() bool { return len(s.System.At) > 0 }
 func (s Spec) Endless() bool { return s.External() && s.Given("for") && !s.Given("seeds") }
 
 // Soak returns a soak of an hour with the settings of the run s. Its rounds have their default length, since
-// they bound the memory.
+// they bound the memory. A drill is only repeated a few times, with its own length.
 func (s Spec) Soak() Spec {
+	if s.Given("fault") {
+		s.Command, s.Search.Seeds = Hunt, drillsSuggested
+		return s.keeping(not(named("seed", "swarm"))).Giving("seeds")
+	}
 	s.Command, s.Search.For = Hunt, time.Hour
 	return s.keeping(not(named("time-limit", "seed", "swarm"))).Giving("for")
 }
@@ -30,7 +34,7 @@ func (s Spec) Soak() Spec {
 func (s Spec) RecoveryAt(name string) time.Duration {
 	traits := workload.Of("", OwnSystem().WorkloadOf(name, ""))
 	weakModel := traits.Stale || s.Base.Model != "" && s.Base.Model != registers.Linearizable
-	if mayLag := s.System.Generator != "" || weakModel && len(s.System.At) > 1; mayLag {
+	if mayLag := s.System.Generator != "" || weakModel && len(s.System.At) > 1; mayLag || s.Given("fault") {
 		return s.Base.Recovery
 	}
 	return cmp.Or(s.Base.Recovery, external.Recovery(traits))
@@ -49,7 +53,7 @@ func (s Spec) checkSoak() error {
 
 func adaptAt(f *Flag, c Form) {
 	if c.Command == Hunt {
-		f.Usage = "soak-test a running system at these addresses, without faults. The test writes data to the system. " +
+		f.Usage = "soak-test a running system at these addresses, without faults unless you pass --fault. The test writes data to the system. " +
 			"It consists of short runs (rounds), each with fresh keys. --seeds sets the number of rounds. With only --for, rounds repeat until the time is up, and the last one runs to its end"
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/hunts/kube/registry"
+	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/internal/worlds/treat"
 )
@@ -61,6 +62,7 @@ type Spec struct {
 	DryRun    bool
 
 	System System
+	Drill  external.Commands
 	Search Search
 	Pods   Pods
 	Common Common

@@ -66,6 +66,7 @@ func (s Spec) Understand(ctx context.Context, volumes func(system.Image) []strin
 		if d.System, err = external.System(own.At); err != nil {
 			return d, p, fmt.Errorf("--at: %w", err)
 		}
+		d.System.Secrets = realsystem.SecretsOfCommands(s.Drill.Fault, s.Drill.Heal).Values()
 		return d, p, own.Nodes.Apply(d.System.Nodes)
 	}
 	if dir := os.Getenv(pod.DeclaredVariable); dir != "" {

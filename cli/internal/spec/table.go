@@ -264,7 +264,15 @@ var table = slices.Concat(
 	group("Your own system", []Flag{{
 		Name: "at", Value: "HOST:PORT,…", field: func(s *Spec) any { return (*commaList)(&s.System.At) },
 		traits: ownOnly, adapt: adaptAt,
-		Usage: "test a running system at these addresses, without faults. The test writes to it",
+		Usage: "test a running system at these addresses. The test writes to it. It has no faults, unless you pass --fault",
+	}, {
+		Name: "fault", Value: "COMMAND", field: func(s *Spec) any { return &s.Drill.Fault },
+		traits: ownOnly | private | yields,
+		Usage:  "with --at: a shell command that causes a fault, such as a failover. Each run executes it once, after a quarter of --time-limit",
+	}, {
+		Name: "heal", Value: "COMMAND", field: func(s *Spec) any { return &s.Drill.Heal },
+		traits: ownOnly | private | yields,
+		Usage:  "a shell command that ends the fault of --fault. It runs --interval after that command, or at once after an error or an interrupt",
 	}, {
 		Name: "generator", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Generator },
 		traits: ownOnly | private,

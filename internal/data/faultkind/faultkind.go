@@ -45,6 +45,8 @@ type Traits struct {
 	Steps bool
 	// RealOnly means that only real systems in containers can be given the fault, and only by name.
 	RealOnly bool
+	// UserCommand means that the fault is a shell command of the user. torture knows no victims, and cannot verify its effect.
+	UserCommand bool
 	// PromisedWith is a kind that asks no less of a system. A guarantee under that kind also holds under this one.
 	PromisedWith string
 

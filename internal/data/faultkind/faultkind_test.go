@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -28,7 +29,7 @@ func TestEachKindHasTraits(t *testing.T) {
 			t.Errorf("%s is promised with %s, which is no kind", kind, with)
 		}
 	}
-	if kinds = append(kinds, nemesis.Asynchrony); len(faultkind.All()) != len(kinds) {
+	if kinds = append(kinds, nemesis.Asynchrony, drill.Kind); len(faultkind.All()) != len(kinds) {
 		t.Errorf("%d kinds have traits, but nemesis has %v", len(faultkind.All()), kinds)
 	}
 }

@@ -92,4 +92,8 @@ var table = []Traits{{
 	Help: "one node after the other is shut down, and starts in its next version",
 	Noun: "a rolling upgrade",
 	Note: "An upgraded node gets its stop signal, and then a new container with the same volumes, names and addresses.",
+}, {
+	// This is the one fault of a run with --fault. Package drill schedules it.
+	Name: "drill", UserCommand: true, Colour: "#c9612f",
+	Noun: "a drill",
 }}

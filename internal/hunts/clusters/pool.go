@@ -259,7 +259,7 @@ func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome) {
 
 // describe returns a line about the run of a seed, whose settings are m.
 func describe(res hunt.Seed, m store.Manifest) string {
-	if worldkind.Named(m.World).External { // it has no faults
+	if worldkind.Named(m.World).External { // its seed chooses no faults
 		return fmt.Sprintf("seed %d, workload %s: %s", res.Seed, m.Workload, resultOf(res))
 	}
 	return fmt.Sprintf("seed %d, workload %s, %s: %s", res.Seed, m.Workload, describeFaults(m), resultOf(res))

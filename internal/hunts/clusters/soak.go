@@ -77,12 +77,18 @@ type soaker struct {
 	until   time.Time     // no round but its first begins later; zero: no limit
 	began   time.Time     // of its latest round
 	spacing time.Duration // from then to the start of the next one
+	halted  string        // why no further round may begin; "": one may
 }
 
 func (*soaker) Close() {}
 
-// Simulate performs the requested round as soon as it is due. It returns steer.ErrOver if that is too late.
+// Simulate performs the requested round as soon as it is due. It returns steer.ErrOver if that is too late,
+// or if a drill may have left the system harmed.
 func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
+	if w.halted != "" {
+		w.soak.say("the hunt performs no further drill, since " + w.halted)
+		return hunt.Seed{}, steer.ErrOver
+	}
 	wait := max(0, time.Until(w.began.Add(w.spacing)))
 	if limited := !w.until.IsZero() && !w.began.IsZero(); limited && time.Until(w.until) <= wait {
 		return hunt.Seed{}, steer.ErrOver
@@ -96,7 +102,26 @@ func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error
 	res, err := worker{w.soak.Pool}.Simulate(ctx, r)
 	w.spacing = spacingAfter(res, w.spacing)
 	w.soak.compare(res)
+	if r.Manifest.Drill != nil {
+		w.halted = w.soak.harmAfter(res)
+	}
 	return w.soak.thin(res), err
+}
+
+// harmAfter returns why the drill res may have left the system harmed, or "" if the system has passed the test of recovery.
+func (s *Soak) harmAfter(res hunt.Seed) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	recovered := func(part checker.Result) bool {
+		return part.Checker == recovery.Declaration().Name && part.Verdict == checker.Valid
+	}
+	switch o := s.outcomes[res.Seed]; {
+	case o == nil || res.Error != "":
+		return fmt.Sprintf("seed %d has failed", res.Seed)
+	case !slices.ContainsFunc(o.Result.Parts, recovered):
+		return fmt.Sprintf("the system was not seen to serve again in seed %d", res.Seed)
+	}
+	return ""
 }
 
 // compare compares a round with the earlier ones, and notes a stall. Only the first round that passes clears one, since

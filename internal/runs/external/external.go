@@ -1,5 +1,5 @@
 // Package external is the world of a system that already runs. torture sends it operations, but
-// neither starts, observes nor disturbs its nodes.
+// neither starts nor observes its nodes. Only the user's commands disturb them, in a drill.
 package external
 
 import (

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/judge/refusal"
 	"github.com/torture-harness/torture/internal/worlds/clients"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -44,7 +45,22 @@ type world struct {
 	answered    sync.Map // by node: it has answered a final operation
 }
 
+// launch starts the world of a run without faults. Only Commands.Arm can start that of a drill.
 func launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error) {
+	if tr.Manifest.Drill != nil {
+		return nil, drill.ErrStored
+	}
+	w, err := connect(ctx, tr, s)
+	if err != nil {
+		return nil, err
+	}
+	w.Calls = NewCalls(context.Background(), tr.Manifest.Clients, w.perform)
+	w.close = sync.OnceValue(func() error { return errors.Join(w.Calls.Close(), w.clients.Close()) })
+	return w, nil
+}
+
+// connect returns a world whose nodes answer its clients. The caller must set Calls and close.
+func connect(ctx context.Context, tr *run.Trial, s run.Setting) (*world, error) {
 	m, dir := tr.Manifest, store.Dir(s.Dir)
 	w := &world{tr: tr}
 	for _, n := range tr.System.Nodes {
@@ -60,8 +76,6 @@ func launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error
 		_ = w.clients.Close() // err has the cause
 		return nil, err
 	}
-	w.Calls = NewCalls(context.Background(), m.Clients, w.perform)
-	w.close = sync.OnceValue(func() error { return errors.Join(w.Calls.Close(), w.clients.Close()) })
 	return w, nil
 }
 

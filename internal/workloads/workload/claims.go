@@ -20,7 +20,7 @@ type Run struct {
 	Leaderless bool   // the system is an application whose services are too small to elect a leader
 	Clients    int
 	TimeLimit  time.Duration
-	External   bool // the system was already running, so it can have no faults
+	External   bool // the system was already running, so it has no fault but that of a drill
 	Lenient    bool // the target permits some anomalies, so a wrong result may pass
 
 	History histories.History
@@ -47,7 +47,11 @@ func (r Run) Claims() (c Claims) {
 		c.Misses = append(c.Misses, e.traits.beyond)
 	}
 	if r.External {
-		c.Misses = append(c.Misses, "all defects that need a fault (--compose in place of --at)")
+		missed := "all defects that need a fault"
+		if len(r.History.Intervals()) > 0 {
+			missed = "all defects that need another fault than that of the drill"
+		}
+		c.Misses = append(c.Misses, missed+" (--compose in place of --at)")
 		return c
 	}
 	for _, d := range general {

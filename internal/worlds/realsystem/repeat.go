@@ -10,11 +10,15 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/nemesis"
 )
 
-// CheckRepeatable returns an error if the run in dir lacks the files with which its system starts.
+// CheckRepeatable returns an error if the run in dir is a drill, or lacks the files with which its system starts.
 func CheckRepeatable(dir string) error {
+	if manifestIn(dir).Drill != nil {
+		return fmt.Errorf("%s: %w", dir, drill.ErrStored)
+	}
 	if isOutlined(store.Dir(dir)) {
 		return fmt.Errorf("%s is a shared copy, without the variables and files of its system. Use the original run, or the command line in the copy's run.json", dir)
 	}
@@ -40,15 +44,19 @@ func WithOnly(m store.Manifest, script []histories.Op) store.Manifest {
 	return m
 }
 
-// RepeatCommand returns the command that repeats the run in dir. A shared copy cannot be replayed, so it gets the
+// RepeatCommand returns the command that repeats the run in dir. A drill or a shared copy cannot be replayed, so it gets the
 // run's own command line with its seed. If another command than run has made it, such as shrink, only its check can be repeated.
 func RepeatCommand(program, dir string) string {
-	if !isOutlined(store.Dir(dir)) {
+	if CheckRepeatable(dir) == nil {
 		return program + " replay " + shell.Path(dir)
 	}
-	var m store.Manifest
-	_ = store.Dir(dir).Load(store.ManifestName, &m) // without Args, the check says what is wrong
-	return cmp.Or(runCommand(program, m), program+" check "+shell.Path(dir))
+	return cmp.Or(runCommand(program, manifestIn(dir)), program+" check "+shell.Path(dir))
+}
+
+// manifestIn returns as much of the manifest in dir as can be read. The command that opens the run says what is wrong.
+func manifestIn(dir string) (m store.Manifest) {
+	_ = store.Dir(dir).Load(store.ManifestName, &m)
+	return m
 }
 
 // RunCommand returns the command line that has started the run m of a real system, with its seed, and without the paths
