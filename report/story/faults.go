@@ -102,6 +102,10 @@ func (s *scene) injected() (all []disturbance) {
 		if !s.matters(iv.Inject) || iv.Failed {
 			continue
 		}
+		if iv.Traits().UserCommand {
+			all = append(all, s.drill(iv))
+			continue
+		}
 		f := specOf(iv)
 		d := disturbance{from: iv.Possibly.From, to: iv.Possibly.To, nodes: victims(f), cutOff: mostCutOff(f), text: func() string { return s.fault(f, iv) + s.lostAfterFailedSync(iv) + s.broken(iv) }}
 		d.kind, d.effect = iv.Kind, func() string {
