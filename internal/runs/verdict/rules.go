@@ -116,6 +116,9 @@ var rules = []rule{
 	{code: "broken-client", effect: void,
 		when: func(e *evidence) bool { return e.BrokenClient },
 		says: fixed("the client program is broken, so the history proves nothing about the system")},
+	{code: "failed-command", effect: void,
+		when: func(e *evidence) bool { return e.failedCommand() != "" },
+		says: func(e *evidence, _ anomaly) string { return e.failedCommand() }},
 	{code: "stray-client", effect: void,
 		when: func(e *evidence) bool { return e.Manifest.System && len(e.strayCalls()) > 0 },
 		says: func(e *evidence, _ anomaly) string {
