@@ -91,6 +91,7 @@ func startChild() (pid int, line *os.File, err error) {
 		return 0, nil, os.NewSyscallError("socketpair", err)
 	}
 	syscall.CloseOnExec(ends[0])
+	syscall.CloseOnExec(ends[1]) // the child needs only the copy at lifelineFD, and would pass this one on to its children
 	defer syscall.Close(ends[1])
 	pid, err = syscall.ForkExec(self, os.Args, &syscall.ProcAttr{
 		Env:   append(os.Environ(), envChild+"=1"),

@@ -45,6 +45,14 @@ var works = map[string]func(*Process) int{
 		fmt.Println("cleaned up")
 		return 3
 	},
+	"leave a child": func(*Process) int {
+		cat := exec.Command("cat") // it ends with the input
+		cat.Stdin = os.Stdin
+		if cat.Start() != nil {
+			return 1
+		}
+		return 0
+	},
 	"print": func(p *Process) int { fmt.Fprintln(p.Output(os.Stdout), "text"); return 0 },
 }
 
@@ -97,6 +105,20 @@ func TestExitCodes(t *testing.T) {
 }
 
 // Run cannot work with 8 file descriptors, and says so.
+// The heal of a drill may start a server, which outlives torture.
+func TestParentDoesNotWaitForGrandchildren(t *testing.T) {
+	cmd, _ := program(t, "leave a child")
+	cmd.Stderr = nil
+	input, err := cmd.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	stuck := time.AfterFunc(time.Minute, func() { input.Close() })
+	if err := cmd.Run(); !stuck.Stop() || err != nil {
+		t.Errorf("the parent has not ended by itself, or with an error: %v", err)
+	}
+}
+
 func TestFewDescriptors(t *testing.T) {
 	cmd, stderr := program(t, "return")
 	cmd.Args = []string{"sh", "-c", `ulimit -n 8; exec "$0" return`, cmd.Path}
