@@ -128,7 +128,7 @@ func (c *cluster) awaitNodes(t *testing.T) {
 // install builds Kubernetes, and unpacks Debian's packages. Their installation would start services.
 func (c *cluster) install(t *testing.T) {
 	c.packages = filepath.Join(c.dir, "packages")
-	c.write(t, "unpack", "apt-get download -qq etcd-server containernetworking-plugins docker-registry && for p in *.deb; do dpkg-deb -x $p packages; done")
+	c.write(t, "unpack", "apt-get download -qq etcd-server containernetworking-plugins docker-registry redis-tools libjemalloc2 liblzf1 libatomic1 && for p in *.deb; do dpkg-deb -x $p packages; done")
 	unpack := exec.Command("sh", "-e", "unpack")
 	unpack.Dir = c.dir
 	must(t, unpack)

@@ -180,7 +180,7 @@ func build(t *testing.T, module, pkg string) string {
 	return path
 }
 
-// TestKubernetes hunts in a real cluster of three nodes.
+// TestKubernetes hunts in a real cluster of three nodes, and performs drills there.
 func TestKubernetes(t *testing.T) {
 	if os.Getenv("TORTURE_NIGHTLY") != "1" || os.Getenv("TORTURE_DOCKER") != "1" {
 		t.Skip("takes half an hour, as root: TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/hunts/kube -v -timeout 100m")
@@ -216,6 +216,7 @@ func TestKubernetes(t *testing.T) {
 		s.start(t, engines+"/docker:2").want(t, 255, "no pod can start: the image "+registryHost+"/docker:2 cannot be pulled")
 	})
 	part("compose", "trusted", func(t *testing.T, s site) { testCompose(t, s, executable, image) })
+	part("drill", "trusted", testDrill)
 	var local reference
 	part("verdicts", "plain", func(t *testing.T, s site) { testVerdicts(t, s, local.get(t, s)) })
 	part("losses", "plain", func(t *testing.T, s site) { testLosses(t, s, local.get(t, s)) })
