@@ -40,7 +40,7 @@ node that leads now.
 For a real system, replay repeats the faults while clients run the workload anew.
 It starts the images and executes the commands in the run's system.json. After a
 run with --at, it writes to the addresses in that file. Read it before you replay
-a run of somebody else.
+a run of somebody else. Replay refuses a run with --fault.
 
 A shrunk run has a schedule, schedule.jsonl. Its first line names the target and
 its settings. Each other line is an operation or a fault.` + exitStatus + seeAlso("run-files"),

@@ -177,9 +177,10 @@ workloads shows these lines. --workload selects one of these, by default the fir
 --model names a weaker guarantee for register, such as causal; each client is then a session. For
 transactions, pass --workload list-append, and their isolation as --model. See torture help models.
 
---at HOST:PORT,… tests a system that already runs, without an engine and without faults. The run
+--at HOST:PORT,… tests a system that already runs, without an engine or its faults. The run
 writes to it, under keys of its own. hunt --at soaks such a system for any time, in rounds with
 fresh keys. Losses across rounds go unchecked. A soak outlasts --for by up to one round.
+With --fault COMMAND, the run is a drill: that command is its one fault. --heal COMMAND ends it.
 
 --generator names a program that supplies your own operations. It answers "hello" with an operation
 that changes nothing, each "next" with an operation or null, and "final" with a list of operations.

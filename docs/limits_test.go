@@ -86,6 +86,8 @@ size of a configuration file in which secrets are found; size of a compose file'
 compressed size of the Kubernetes Secret of a hunt | {internal/hunts/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
 rounds that 'hunt --at' keeps for each workload and result | {internal/hunts/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
 faults
+duration of the command of '--fault' or '--heal' | {internal/faults/drill/drill.go commandMinutes} minutes, or '--time-limit' if that is longer | The command is killed, and the run has no verdict.
+output of such a command | {internal/worlds/child/log.go tailBytes bytes} | The history has only its end.
 delay between a trigger (a new leader or a log line) and its fault | 1 s | No fault is injected for this event.
 time that a schedule waits for a trigger, unless it sets 'within' | 10 s | The fault is injected without the trigger.
 size of an answer to the probe 'replica'; positions in it; bytes of a digest | {internal/data/replica/parse.go answerMax bytes}; {internal/data/replica/parse.go statesMax}; {internal/data/replica/parse.go textMax} | The probe fails.
