@@ -33,7 +33,7 @@ func (v soakView) announce(c *campaign.Campaign) campaign.Progress {
 	fmt.Fprintf(fitted(a.stderr), "soaking %s %s, in rounds with fresh keys; %s go unchecked\n", v.target.Name, extent, hunts.AcrossRounds)
 	a.inform("the rounds will write to " + join(external.Written(*c.Trial.System)) + ". Their data stays there")
 	if d := c.Trial.Manifest.Drill; d != nil {
-		a.inform("each round is a drill, which executes: " + d.Fault)
+		a.inform("each round is a drill, whose fault torture cannot verify. It executes: " + d.Fault)
 	}
 	return campaign.Progress{Interval: search.Heartbeat, Show: func(t *hunt.Tally, finds, _ int) {
 		a.inform(fmt.Sprintf("%s: %s; %s%s", plural.Count(t.Seeds, "seed"), outcomes(t), plural.Count(finds, "find"), timeLeft(t, search.For)))

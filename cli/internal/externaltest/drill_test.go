@@ -215,6 +215,7 @@ func TestDrillMasksSecrets(t *testing.T) {
 
 func TestHuntOfDrills(t *testing.T) {
 	short.Skip(t, "runs in real time")
+	t.Parallel()
 	depot := strangertest.DepotExecutable(t)
 	for name, c := range map[string]struct {
 		defect, fails, trace string
@@ -232,8 +233,11 @@ func TestHuntOfDrills(t *testing.T) {
 	}
 	t.Run("a system that stays down", func(t *testing.T) {
 		d, kill, _ := restartable(t, depot, "")
-		d.Soak(t, t.TempDir(), drillFlags(kill, "", "--seeds", "2", "--keep-going", "--timeout", "200ms")...).
-			Want(t, clitest.ExitUnknown, "no further drill, since the system was not seen to serve again in seed 0")
+		got := d.Soak(t, t.TempDir(), drillFlags(kill, "", "--seeds", "2", "--keep-going", "--timeout", "200ms")...)
+		got.Want(t, clitest.ExitUnknown, "no further drill, since the system was not seen to serve again in seed 0")
+		if strings.Contains(got.Stdout, "time was up") {
+			t.Errorf("the hunt blames a time limit:\n%s", got)
+		}
 	})
 }
 

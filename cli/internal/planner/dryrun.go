@@ -62,6 +62,7 @@ func (p Planner) DryRun(t targets.Target, s spec.Spec, project compose.Project) 
 		d.Seed = &m.Seed
 	}
 	if m.Drill != nil {
+		d.Budget = "" // none limits a command
 		if note(fmt.Sprintf("after %v of load, a run would execute: %s", drill.Calm(m), m.Drill.Fault)); m.Drill.Heal != "" {
 			note(fmt.Sprintf("%v after the end of that command, it would execute: %s", m.Interval, m.Drill.Heal))
 		}

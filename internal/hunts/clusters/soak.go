@@ -41,6 +41,8 @@ type Soak struct {
 	rounds   recovery.Rounds
 	passed   bool      // some round was valid, or had only known finds
 	stalled  hunt.Seed // the first round in which the system stood still; its Why is "" if there is none
+
+	halted string // why no further drill may begin, or ""; drills have only one worker, so it needs no lock
 }
 
 // A result is an aspect in which rounds are alike.
@@ -71,13 +73,20 @@ func (s *Soak) Equip(ctx context.Context, h *hunt.Hunt) {
 	h.Workers.Start = func() (hunt.Worker, error) { return &soaker{soak: s, until: until}, nil }
 }
 
+// Finish drops the seeds after a halt from the tally, which would blame its time limit for them.
+func (s *Soak) Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder) {
+	if s.halted != "" && t.State != store.Interrupted {
+		t.Asked = t.Seeds
+	}
+	s.Pool.Finish(ctx, t, r)
+}
+
 // A soaker performs one round after the other.
 type soaker struct {
 	soak    *Soak
 	until   time.Time     // no round but its first begins later; zero: no limit
 	began   time.Time     // of its latest round
 	spacing time.Duration // from then to the start of the next one
-	halted  string        // why no further round may begin; "": one may
 }
 
 func (*soaker) Close() {}
@@ -85,8 +94,8 @@ func (*soaker) Close() {}
 // Simulate performs the requested round as soon as it is due. It returns steer.ErrOver if that is too late,
 // or if a drill may have left the system harmed.
 func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
-	if w.halted != "" {
-		w.soak.say("the hunt performs no further drill, since " + w.halted)
+	if why := w.soak.halted; why != "" {
+		w.soak.say("the hunt performs no further drill, since " + why)
 		return hunt.Seed{}, steer.ErrOver
 	}
 	wait := max(0, time.Until(w.began.Add(w.spacing)))
@@ -103,7 +112,7 @@ func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error
 	w.spacing = spacingAfter(res, w.spacing)
 	w.soak.compare(res)
 	if r.Manifest.Drill != nil {
-		w.halted = w.soak.harmAfter(res)
+		w.soak.halted = w.soak.harmAfter(res)
 	}
 	return w.soak.thin(res), err
 }
