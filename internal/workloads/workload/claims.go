@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/data/variant"
 )
 
@@ -48,7 +49,7 @@ func (r Run) Claims() (c Claims) {
 	}
 	if r.External {
 		missed := "all defects that need a fault"
-		if len(r.History.Intervals()) > 0 {
+		if len(timeline.Of(r.History).Faults) > 0 {
 			missed = "all defects that need another fault than that of the drill"
 		}
 		c.Misses = append(c.Misses, missed+" (--compose in place of --at)")
