@@ -37,14 +37,14 @@ var answers = []Kind{
 
 var outages = []Kind{
 	kind("long-outage", "some read and some write must succeed within the longest outage that the run allows").note("Only with `--max-outage`.").
-		with(Traits{Noun: "long outage", Overload: DuringOps}),
+		with(Traits{Noun: "long outage", Overload: DuringOps, FailedRequests: true}),
 	kind("failed-request", "no request may fail while the system has all that it needs").note("Only with `--max-outage 0`.").
-		with(Traits{Noun: "failed request", Overload: DuringOps}),
+		with(Traits{Noun: "failed request", Overload: DuringOps, FailedRequests: true}),
 }
 
 var deployment = []Kind{
 	kind("failing-deployment", "requests must not fail clearly more often during and after an upgrade than before it").note("Only with the fault `upgrade`.").
-		with(Traits{Noun: "failing requests", Overload: DuringOps}),
+		with(Traits{Noun: "failing requests", Overload: DuringOps, FailedRequests: true}),
 }
 
 var availability = []Kind{
