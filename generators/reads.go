@@ -1,7 +1,6 @@
 package generators
 
 import (
-	"bytes"
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
@@ -73,13 +72,4 @@ func seek(ctx Context, g Generator, read bool) (*Op, Generator, histories.Time) 
 
 // ReadOnly reports whether op changes nothing: it is a read, a scan, a watch, a poll, or a
 // transaction of reads alone.
-func ReadOnly(op Op) bool {
-	switch op.F {
-	case "read", "scan", "balances", "ledger", "watch", "poll", "locked", "effects", "downstream":
-		return true
-	case "txn":
-		return !bytes.Contains(op.Value, []byte(`["append"`)) && !bytes.Contains(op.Value, []byte(`["w"`)) &&
-			!bytes.Contains(op.Value, []byte(`["send"`))
-	}
-	return kinds.Reads(op.F)
-}
+func ReadOnly(op Op) bool { return kinds.ReadOnly(op.F, op.Value) }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/internal/judge/downtime"
 	"github.com/torture-harness/torture/internal/judge/refusal"
@@ -14,7 +13,7 @@ import (
 
 // downtimeCheckers returns the checkers of --max-outage and of the errors during an upgrade, as far as the trial has these.
 func (tr *Trial) downtimeCheckers() (all []checker.Checker) {
-	m, o := tr.Manifest, downtime.Options{ReadOnly: gen.ReadOnly, Declares: tr.answers()}
+	m, o := tr.Manifest, downtime.Options{Declares: tr.answers()}
 	if m.MaxOutage != nil {
 		all = append(all, downtime.Limit(o, *m.MaxOutage, tr.needs()))
 	}

@@ -3,15 +3,12 @@
 // run itself: whether enough operations and faults took effect for a verdict.
 package health
 
-import (
-	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/downtime"
-)
+import "github.com/torture-harness/torture/checker"
 
 // Declarations returns the declarations of this package's checkers.
 func Declarations() []checker.Declaration {
 	return []checker.Declaration{
 		declarePanics(), declareContract(), declareRecovery(), declareReplicas(), declareAnswers(), declareAvailability(), declareStorm(), declareLogs(),
-		declareStats(), declareStalls(), declareExceptions(), downtime.LimitDeclaration(), downtime.DeploymentDeclaration(),
+		declareStats(), declareStalls(), declareExceptions(), declareOutages(), declareDeployment(),
 	}
 }

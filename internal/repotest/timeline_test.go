@@ -12,7 +12,7 @@ import (
 )
 
 // judges are the packages that judge, claim or explain something about a finished history.
-const judges selector = "checker report targets internal/workloads/workload internal/data/replica internal/judge/recovery internal/judge/refusal internal/runs/verdict internal/judge/overload run/compare run/conduct run/hunt"
+const judges selector = "checker report targets internal/workloads/workload internal/data/replica internal/judge/downtime internal/judge/recovery internal/judge/refusal internal/runs/verdict internal/judge/overload run/compare run/conduct run/hunt"
 
 // timelineSources are the names by which code could work out the periods of faults and crashes on its own.
 // The packages and files in except may use them.

@@ -25,6 +25,8 @@ import (
 // unsimulated has the checkers that judge no simulated run, with the reason why the laws need no test.
 var unsimulated = map[string]string{
 	"answers":              "only real systems make its promise; the tests of systems/all hold it to the laws",
+	"deployment":           "only real systems are upgraded, and failed requests are its evidence",
+	"outages":              "only --max-outage selects it, and failed requests are its evidence",
 	"logs":                 "it reads the logs of containers, and no answers",
 	"replicas":             "only real systems have its probe; the tests of systems/all hold it to the laws",
 	"stalls":               "it measures the harness, and has no anomalies",

@@ -72,6 +72,10 @@ func DeploymentDeclaration() checker.Declaration {
 func Deployment(o Options, recovery time.Duration) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		found, line := checker.Find(DeploymentDeclaration()), timeline.Of(h)
+		if !o.anySuccess(h) {
+			found.Vacuous("no request succeeded in any stage")
+			return found.Result()
+		}
 		all := slices.Collect(o.requests(h))
 		disturbed := disturbedRequests(all, line, recovery)
 		var stages []Stage
@@ -97,6 +101,9 @@ func Deployment(o Options, recovery time.Duration) checker.Checker {
 				found.Looked(fmt.Sprintf("errors in the %s cluster", stage.Name))
 				compare(found, line, stage.Name, counted, old)
 			}
+		}
+		if len(stages) == 1 {
+			found.Skipped("errors of a deployment: no version has changed")
 		}
 		found.Stats[stagesStat] = stages
 		return found.Result()

@@ -24,10 +24,7 @@ const (
 	timeout    = second
 )
 
-var options = Options{
-	ReadOnly: func(op histories.Op) bool { return op.F == "read" },
-	Declares: func(_, err string) bool { return err == "held" },
-}
+var options = OfFile("held")
 
 // A call is a request as a store sees it.
 type call struct {

@@ -25,6 +25,10 @@ func LimitDeclaration() checker.Declaration {
 func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		found, excused := checker.Find(LimitDeclaration()), unable(timeline.Of(h), needs)
+		if !o.anySuccess(h) {
+			found.Vacuous("no request succeeded, so no outage began")
+			return found.Result()
+		}
 		var uncounted timeline.Periods[histories.Time]
 		var reported timeline.Periods[int]
 		for _, out := range Outages(h, o, &limit) {

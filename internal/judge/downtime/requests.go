@@ -11,16 +11,23 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/system"
 )
 
 // Options say how to read the requests of a history.
 type Options struct {
-	// ReadOnly reports whether an invocation changes no data.
-	ReadOnly func(histories.Op) bool
 	// Declares reports whether the workload declares an error as a right answer to the operation f.
 	Declares func(f, err string) bool
+}
+
+// OfFile returns the options for a history without a workload. A failure without an error is an answer there, and so are
+// a mismatch and the given errors.
+func OfFile(refusals ...string) Options {
+	return Options{func(_, err string) bool {
+		return err == "" || err == string(system.Mismatch) || slices.Contains(refusals, err)
+	}}
 }
 
 // An outcome is what a request says about the system's service.
@@ -54,6 +61,16 @@ func (o Options) requests(h histories.History) iter.Seq[request] {
 	}
 }
 
+// anySuccess reports whether some request of h has succeeded.
+func (o Options) anySuccess(h histories.History) bool {
+	for r := range o.requests(h) {
+		if r.outcome == succeeded {
+			return true
+		}
+	}
+	return false
+}
+
 // requestAt returns the request that ends with op i, if there is one.
 func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
 	typ := h.Type(i)
@@ -61,7 +78,7 @@ func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
 	case p.Client() && typ != histories.Invoke && h.Pair(i) >= 0 && !catchup.IsCanary(h, i): // a canary also has a record
 		begin := h.Pair(i)
 		r = request{begin: begin, began: h.Time(begin), f: h.F(begin), node: h.Node(begin), final: h.Final(begin)}
-		r.write = !o.ReadOnly(histories.Op{F: r.f, Value: h.Value(begin)})
+		r.write = !kinds.ReadOnly(r.f, h.Value(begin))
 	case p == histories.World && (h.F(i) == recovery.CanaryRecord || h.F(i) == recovery.ReadRecord):
 		probe, err := histories.Decode[recovery.Request](h.At(i))
 		if err != nil {

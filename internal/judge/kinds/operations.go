@@ -1,6 +1,7 @@
 package kinds
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/torture-harness/torture/internal/data/meaning"
@@ -85,3 +86,15 @@ func Reads(f string) bool { return index.reads[f] }
 
 // Inserts reports whether some checker declares that the argument of the operation f is an element, which reads must return.
 func Inserts(f string) bool { return index.inserts[f] }
+
+// ReadOnly reports whether the operation f changes no data, given the value of its invocation.
+func ReadOnly(f string, value []byte) bool {
+	switch f {
+	case "read", "scan", "balances", "ledger", "watch", "poll", "locked", "effects", "downstream":
+		return true
+	case "txn":
+		return !bytes.Contains(value, []byte(`["append"`)) && !bytes.Contains(value, []byte(`["w"`)) &&
+			!bytes.Contains(value, []byte(`["send"`))
+	}
+	return Reads(f)
+}

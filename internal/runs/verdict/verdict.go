@@ -13,14 +13,12 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/downtime"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/reason"
-	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -107,9 +105,9 @@ func (e *evidence) measureOutages() {
 	if e.Ongoing {
 		return
 	}
-	o := downtime.Options{ReadOnly: gen.ReadOnly, Declares: e.Declares}
+	o := downtime.Options{Declares: e.Declares}
 	if o.Declares == nil {
-		o.Declares = func(_, err string) bool { return err == "" || err == string(system.Mismatch) }
+		o = downtime.OfFile()
 	}
 	if all := downtime.Outages(e.h, o, e.Manifest.MaxOutage); len(all) > 0 || !e.File {
 		stats := map[string]any{downtime.OutagesStat: all}
