@@ -180,7 +180,7 @@ func (tr *Trial) complete() store.Manifest {
 	defaults(&m.Clients, crowd(cmp.Or(tr.Workload.ClientsPerNode, 2)*m.Nodes, wait, p.Timeout))
 	defaults(&m.Rate, cmp.Or(tr.Workload.Rate, 100))
 	if m.Recovery == 0 {
-		m.EarlyRecovery, m.DefaultRecovery = m.System && (!p.External || tr.drills()), m.System
+		m.EarlyRecovery, m.DefaultRecovery = m.System && !p.External, m.System
 	}
 	defaults(&m.Recovery, 10*time.Second)
 	defaults(&m.Timeout, wait)
