@@ -3,6 +3,7 @@ package kube_test
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -19,6 +20,8 @@ const redisSet = `{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {
 			"command": ["/bin/redis-server", "--protected-mode", "no", "--appendonly", "yes", "--appendfsync", "always"],
 			"readinessProbe": {"tcpSocket": {"port": 6379}, "periodSeconds": 1}}],
 		"volumes": [{"name": "data", "hostPath": {"path": %q}}]}}}}`
+
+var writesOutage = regexp.MustCompile(`writes: .* drill-1`)
 
 // testDrill deletes the pod of a Redis under load. Its acknowledged writes survive only on a volume.
 func testDrill(t *testing.T, s site) {
@@ -48,8 +51,8 @@ func testDrill(t *testing.T, s site) {
 			if kubectl(uid) == before {
 				t.Error("the pod was not replaced")
 			}
-			if strings.Contains(run.out.String(), " 0 fail, 0 info") {
-				t.Error("no request has met the outage")
+			if !writesOutage.MatchString(run.out.String()) {
+				t.Error("the result has no outage of writes that the drill has caused")
 			}
 		})
 	}
