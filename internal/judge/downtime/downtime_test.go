@@ -252,6 +252,30 @@ func TestWhatCountsAsAnOutage(t *testing.T) {
 	}
 }
 
+func TestFinalReadsAtAReplicaAreNoOutage(t *testing.T) {
+	var b histories.Builder
+	read := func(at time.Duration, node, err string) {
+		op := histories.Op{Time: histories.Time(at), Type: histories.Invoke, F: "read", Node: node, Final: at > 5*second}
+		end := op
+		if end.Type, end.Error = histories.OK, err; err != "" {
+			end.Type = histories.Fail
+		}
+		if b.Add(op) != nil || b.Add(end) != nil {
+			t.Fatal("the history is malformed")
+		}
+	}
+	for at := 10 * ms; at <= 5*second; at += 10 * ms {
+		read(at, "n2", "")
+	}
+	for at := 6 * second; at < 15*second; at += 500 * ms {
+		read(at, "n1", "not-leader")
+	}
+	read(15*second, "n2", "")
+	if all := Outages(b.History(), options, nil); len(all) > 0 {
+		t.Errorf("got %v", all)
+	}
+}
+
 func TestOutageNamesItsFaultAndErrors(t *testing.T) {
 	store := func(c call) (time.Duration, string) {
 		switch {

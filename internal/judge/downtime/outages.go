@@ -26,7 +26,7 @@ const (
 	// slowFactor is the multiple of an operation's usual latency from which a success has waited for the system.
 	slowFactor = 10
 	// A gap between two successes is no accident if it is unusualGaps times as long as their mean distance,
-	// and has unusualRequests.
+	// and has unusualRequests of the load.
 	unusualGaps, unusualRequests = 30, 5
 	// Clients have stopped trying if no request is open for idleGaps times that distance, and at least for idleMin.
 	idleGaps, idleMin = 10, 2 * time.Second
@@ -263,7 +263,7 @@ func (m *meter) outages(total []Outage) (all []Outage) {
 				to = max(to, tried[n].ended)
 			}
 			o := Outage{Requests: m.requests, From: tried[0].began, Duration: (min(to, end) - tried[0].began).Duration(), Open: end > to.Add(idle)}
-			certain := g.metServers(tried[:n]) || n >= unusualRequests && o.Duration >= unusualGaps*pace ||
+			certain := g.metServers(tried[:n]) || ofLoad(tried[:n]) >= unusualRequests && o.Duration >= unusualGaps*pace ||
 				slices.ContainsFunc(tried[:n], func(r request) bool { return inTotal[r.end] })
 			if certain && o.Duration >= m.shortest {
 				all = append(all, o.with(slices.Concat(tried[:n], inFlight)))
@@ -272,6 +272,16 @@ func (m *meter) outages(total []Outage) (all []Outage) {
 		}
 	}
 	return all
+}
+
+// ofLoad returns the number of the requests that are not final. A final one may insist on a node that never serves it.
+func ofLoad(all []request) (n int) {
+	for _, r := range all {
+		if !r.final {
+			n++
+		}
+	}
+	return n
 }
 
 // between returns the requests whose time is at least from, and less than to. They must be sorted by that time.
