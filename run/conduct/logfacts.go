@@ -55,6 +55,9 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 			anomalies[i].Log = r.tail(a)
 		case traits.Crash == kinds.Exit:
 			anomalies[i].Log, t = r.tail(a), r.ofCrash(slices.Max(a.Ops))
+			if first := slices.Min(a.Ops); len(a.Ops) > 1 { // in a crash loop, the last words may be those of a supervisor that gives up
+				t.surge = r.surge(r.troubleBetween(r.line.Started(h.Process(first).String(), first), slices.Max(a.Ops)))
+			}
 		case traits.OutOfService:
 			t = r.ofOutage(a)
 		case traits.FailedRequests:
@@ -74,7 +77,8 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 		if len(t.quotes) > 0 {
 			facts.Add(fact.Quotes.Is(t.quotes))
 		}
-		if t.surge != nil {
+		repeats := func(q fact.Quote) bool { return q.Shows == fact.SignCrash && q.Text == t.surge.Text }
+		if t.surge != nil && !slices.ContainsFunc(t.quotes, repeats) {
 			facts.Add(fact.Surge.Is(*t.surge))
 		}
 		anomalies[i].Facts = facts.Map

@@ -8,10 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/system"
 )
 
 // loaded returns the run of a proxy and two internal replicas, with five requests a second for 30 s.
@@ -135,6 +139,26 @@ func TestTheErrorOfAWorkerThatLosesJobsIsQuoted(t *testing.T) {
 		s.logAll(errorAt{"n2", traceback("send"), 10, 15.1, 0.5})
 		if got := s.surge("lost", 40); got != want {
 			t.Errorf("during a fault %v: got %q, want %q", duringFault, got, want)
+		}
+	}
+}
+
+func TestTheErrorBehindACrashLoopIsQuotedOnce(t *testing.T) {
+	for lastWords, want := range map[string]string{"FATAL a worker cannot boot": "KeyError: 1", "exiting": ""} {
+		s := loaded(t)
+		for at := 20.0; at < 26; at += 2 {
+			s.record(at, "n2", histories.RestartRecord, nil)
+			s.record(at+1, "n2", histories.CrashRecord, histories.Crash{Kind: histories.CrashSupervised})
+		}
+		s.logAll(errorAt{"n2", traceback("boot"), 20.5, 26, 2}, errorAt{"n2", lastWords, 20.9, 26, 2})
+		h, _ := s.quoted("lost", 0)
+		loop := []checker.Anomaly{{Kind: "unplanned-crash"}}
+		for _, c := range timeline.Of(h).Crashes {
+			loop[0].Ops = append(loop[0].Ops, c.From)
+		}
+		quoteLogs(s.dir, &run.Trial{System: &system.System{Nodes: s.nodes}}, h, loop, nil)
+		if got, _ := fact.Surge.In(loop[0].Facts); got.Text != want {
+			t.Errorf("before %q: got %q, want %q", lastWords, got.Text, want)
 		}
 	}
 }
