@@ -120,7 +120,7 @@ type episode struct {
 	series
 	from, to int            // it is all[from:to]
 	count    int            // the number of occurrences that count for the trouble
-	lasts    histories.Time // the time between the first and the last of these
+	lasts    histories.Time // the time from its first occurrence in the trouble to the last of these
 	expected float64        // the number that the calm times before would have had at the rate of the trouble
 	usual    int            // the number that they had
 }
@@ -128,13 +128,10 @@ type episode struct {
 // episode returns the part of s that reaches into t. It begins as early as the error has kept a share of 1/surgeRatio of its rate,
 // since an anomaly may cite only the last of many failed requests.
 func (s series) episode(t trouble) episode {
-	e, first := episode{series: s}, 0
+	e, first := episode{series: s}, slices.IndexFunc(s.all, func(o occurrence) bool { return t.Contains(o.at) })
 	for i, o := range s.all {
 		if t.Contains(o.at) && (o.calm || !t.calmOnly) {
-			if e.count++; e.count == 1 {
-				first = i
-			}
-			e.to, e.lasts = i+1, o.at-s.all[first].at
+			e.count, e.to, e.lasts = e.count+1, i+1, o.at-s.all[first].at
 		}
 	}
 	length := t.To - t.From

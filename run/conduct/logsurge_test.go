@@ -122,7 +122,8 @@ func TestOnlyKindsWithFailedRequestsGetASurge(t *testing.T) {
 }
 
 func TestTheErrorOfAWorkerThatLosesJobsIsQuoted(t *testing.T) {
-	for duringFault, want := range map[bool]string{false: "[n2] 10s–15s ×11 after 0: KeyError: 1", true: ""} {
+	// Any fault causes errors. But those during one belong to a surge that outlasts it.
+	for restart, want := range map[float64]string{9.1: "[n2] 10s–15s ×11 after 0: KeyError: 1", 15: ""} {
 		s := loaded(t)
 		var done []int
 		for i := range 150 {
@@ -132,13 +133,11 @@ func TestTheErrorOfAWorkerThatLosesJobsIsQuoted(t *testing.T) {
 		}
 		s.call(40, "read")
 		s.ops[300].Final, s.ops[301].Final, s.ops[301].Value = true, true, histories.Encode(done)
-		if duringFault { // any fault causes errors
-			s.record(9.9, "n3", histories.CrashRecord, histories.Crash{Kind: "kill"})
-			s.record(15, "n3", histories.RestartRecord, nil)
-		}
+		s.record(9, "n3", histories.CrashRecord, histories.Crash{Kind: "kill"})
+		s.record(restart, "n3", histories.RestartRecord, nil)
 		s.logAll(errorAt{"n2", traceback("send"), 10, 15.1, 0.5})
 		if got := s.surge("lost", 40); got != want {
-			t.Errorf("during a fault %v: got %q, want %q", duringFault, got, want)
+			t.Errorf("with a fault until %vs: got %q, want %q", restart, got, want)
 		}
 	}
 }
