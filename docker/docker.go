@@ -55,6 +55,7 @@ type World struct {
 	admin    *administrator
 	points   *crashPoints
 	recovery *recoveries
+	gate     *healthGate
 
 	firstStarts *firstStarts
 

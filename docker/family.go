@@ -48,7 +48,7 @@ type tollCounter interface {
 func (w *World) addFamilies() {
 	in := inWorld{w, w.cluster}
 	w.admin, w.points, w.recovery = newAdministrator(in), newCrashPoints(in), &recoveries{inWorld: in, since: newPerNode[time.Time](in)}
-	w.firstStarts = &firstStarts{inWorld: in, refusal: errNoFirstStarts}
+	w.firstStarts, w.gate = &firstStarts{inWorld: in, refusal: errNoFirstStarts}, newHealthGate(in)
 
 	w.families = map[nemesis.Kind]family{}
 	w.network = addFamily(w, newNetworkFaults(in),

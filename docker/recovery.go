@@ -76,6 +76,13 @@ func (rc *recoveries) await(ctx context.Context, m *cluster.Member, victims ...s
 	}
 }
 
+// awaits reports whether the node has not answered since a cure began to wait for it.
+func (rc *recoveries) awaits(node string) bool {
+	rc.mu.Lock()
+	defer rc.mu.Unlock()
+	return !rc.since[node].IsZero()
+}
+
 // anyBroken reports whether one of the named nodes has ended for good.
 func (rc *recoveries) anyBroken(names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return rc.cluster.ByName[name].State() == cluster.Broken })

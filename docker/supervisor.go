@@ -48,6 +48,9 @@ func (s supervisor) ExplainExit(ctx context.Context, m *cluster.Member, e cluste
 	} else if kind != histories.CrashExternal && w.disk.excuses(ctx, m, e.Life) {
 		kind = diskfault.Exit
 	}
+	if kind == histories.CrashSupervised && e.Code != 0 {
+		w.gate.exits[m.Name].Add(1)
+	}
 	w.cluster.Log.Info("a node ended by itself", zap.String("node", m.Name), zap.Int("life", e.Life), zap.Int("code", e.Code), zap.String("kind", kind))
 	if notice := exitNotice(m.Name, kind, e.Code); notice != "" {
 		w.cluster.Config.Say(notice)

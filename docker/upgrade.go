@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
@@ -15,12 +16,12 @@ import (
 )
 
 // upgradeFaults is the family of the steps of an upgrade. An injection shuts its victims down and replaces their
-// containers. Its cure is then an ordinary restart.
+// containers. Its cure is then a restart, which includes the wait for their health.
 type upgradeFaults struct {
 	inWorld
 	migration sync.Once
-	migrated  []string // the jobs that have succeeded in their next version
-	failure   error    // of the migration
+	migrated  []string              // the jobs that have succeeded in their next version
+	failure   atomic.Pointer[error] // of the migration
 }
 
 func (uf *upgradeFaults) capability(k nemesis.Kind, _ abilities) Capability {
@@ -28,6 +29,11 @@ func (uf *upgradeFaults) capability(k nemesis.Kind, _ abilities) Capability {
 }
 
 func (uf *upgradeFaults) enact(ctx context.Context, f nemesis.Fault, inject bool, e *nemesis.Evidence) error {
+	if f.Params.Wait {
+		if err := uf.passGate(ctx, f, inject); err != nil {
+			return err
+		}
+	}
 	switch shape := f.Params.Shape; {
 	case shape == rollout.Migrate && !inject:
 		e.Checks = append(e.Checks, nemesis.Check{Want: "nothing to undo", Got: "a migration stays", OK: true})
@@ -44,17 +50,42 @@ func (uf *upgradeFaults) enact(ctx context.Context, f nemesis.Fault, inject bool
 	return uf.w.settleVictims(ctx, f, inject)
 }
 
+// passGate does the part of Params.Wait in the injection or the cure of f. A failed migration ends the run only
+// in the cure, so that the history has the error of the injection.
+func (uf *upgradeFaults) passGate(ctx context.Context, f nemesis.Fault, inject bool) error {
+	if failure := uf.failure.Load(); failure != nil && !inject {
+		uf.cluster.Out.Put(rollout.Stop{Why: (*failure).Error()}.Op(), 0)
+		return nil
+	}
+	return parallel.Each(uf.w.victims(f), func(m *cluster.Member) error {
+		if inject {
+			return uf.w.gate.prepare(ctx, uf.cluster.Foreigner(m.Name))
+		}
+		if err := uf.w.settle(ctx, m); err != nil {
+			return err
+		}
+		return uf.w.gate.await(ctx, uf.cluster.Foreigner(m.Name), f.ID)
+	})
+}
+
 // migrate runs the jobs in their next version, unless an earlier call has done that. It adds their results to e.
 func (uf *upgradeFaults) migrate(ctx context.Context, e *nemesis.Evidence) error {
 	uf.migration.Do(func() {
-		if uf.migrated, uf.failure = uf.cluster.Companions.Migrate(ctx); uf.failure != nil && uf.cluster.Ctx.Err() == nil {
-			uf.cluster.Config.Say("the migration has failed, so no node is upgraded: " + uf.failure.Error())
+		var err error
+		if uf.migrated, err = uf.cluster.Companions.Migrate(ctx); err == nil {
+			return
+		}
+		if uf.failure.Store(&err); uf.cluster.Ctx.Err() == nil {
+			uf.cluster.Config.Say("the migration has failed, so no node is upgraded: " + err.Error())
 		}
 	})
 	for _, job := range uf.migrated {
 		e.Checks = append(e.Checks, nemesis.Check{Node: job, Want: "its next version succeeds", Got: "exit code 0", OK: true})
 	}
-	return uf.failure
+	if failure := uf.failure.Load(); failure != nil {
+		return *failure
+	}
+	return nil
 }
 
 // replaceVictims gives each victim of f a container of its next version, and adds the engine's view of each target to e.

@@ -77,6 +77,8 @@ type Player struct {
 	// Failed means that the node is not expected to serve again. Its process has ended by itself,
 	// or has not answered long after a cure. Only containers set it.
 	Failed bool
+	// Unsteady means that the node has exited soon after its step of an upgrade, and has not run for long since.
+	Unsteady bool
 	// Damaged means that the node has a file that a fault has corrupted. The node may then fail.
 	Damaged bool
 }

@@ -28,7 +28,8 @@ type Cluster struct {
 	Replicas [][]string
 	// JumpsOnly means that the nodes' clocks can neither strobe nor drift, as in real systems.
 	JumpsOnly bool
-	// Upgrades has the names of the nodes and the jobs that have a next version.
+	// Upgrades has the names of the nodes and the jobs that have a next version. Nodes are upgraded in this order,
+	// except that a leader comes last.
 	Upgrades []string
 }
 

@@ -31,6 +31,9 @@ type Params struct {
 	// it only documents how Drop was chosen, for example as halves. For reply-loss it may be
 	// silent, and for upgrade migrate or restart. Other kinds have no shape.
 	Shape string `json:"shape,omitempty"`
+	// Wait makes a step of an upgrade last until its victims are healthy. The run ends at a victim that never is, and
+	// after a failed migration. Without Wait, the victims only have to pass the probe alive.
+	Wait bool `json:"wait,omitempty"`
 	// Drop describes a partition: it maps a node to the peers that it does not hear.
 	// Jepsen calls this a grudge.
 	Drop map[string][]string `json:"drop,omitempty"`

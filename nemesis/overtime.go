@@ -57,7 +57,7 @@ func (s *schedule) noteSuccess(ev gen.Op) *schedule {
 // A kind with steps is lacking until its stepper is done.
 func (s *schedule) Lacking() (kinds []Kind) {
 	for i, k := range s.rules.kinds {
-		if steps := s.stepper(i); !s.exposure.Enough(string(k)) || steps != nil && !steps.done() {
+		if steps := s.stepper(i); !s.exposure.Enough(string(k)) || steps != nil && (!steps.done() || s.unsteady) {
 			kinds = append(kinds, k)
 		}
 	}

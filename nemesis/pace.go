@@ -82,7 +82,7 @@ func (s *schedule) advance(ctx gen.Context) (next *schedule, wake histories.Time
 	if s.rules.pace == nil {
 		return s, 0
 	}
-	s, slow := s.takeTurns(ctx).extend(ctx).yieldToStarved(ctx).setSlowAside(ctx)
+	s, slow := s.noteUnsteady(ctx).takeTurns(ctx).extend(ctx).yieldToStarved(ctx).setSlowAside(ctx)
 	for _, at := range []histories.Time{slow, s.turn.until, s.workEnd()} {
 		if at > ctx.Time {
 			wake = gen.Sooner(wake, at)
@@ -165,7 +165,7 @@ func (s *schedule) owesService(ctx gen.Context, i int) bool {
 func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool) {
 	l := s.states[i]
 	switch l.due, ok = s.fallbackTime(ctx, i); {
-	case !ok, s.yieldsToSteps(ctx.Time, i):
+	case !ok, s.unsteady, s.yieldsToSteps(ctx.Time, i):
 		return 0, false
 	case s.stepper(i) != nil:
 		return s.stepper(i).due()

@@ -28,6 +28,7 @@ type schedule struct {
 	damaged  []string       // nodes that corruptions have struck; copied before a change
 	commands []string       // administrative commands that have worked; copied before a change
 	steppers []stepper      // of each of states, or nil if no kind has steps; copied before a change
+	unsteady bool           // a victim of a step may be in a crash loop. All faults wait, so that none can be its cause
 
 	// The other fields stay zero unless the plan has a Pace, or Prolong sets them.
 	turn     turn
@@ -138,7 +139,7 @@ func (s *schedule) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	op, rest, wake := s.cure(ctx, over)
 	wake = gen.Sooner(gen.Sooner(wake, change), forgotten)
 	cueWaits := false
-	if op == nil && !over && s.holders(ctx.Time) == nil {
+	if op == nil && !over && !s.unsteady && s.holders(ctx.Time) == nil {
 		op, rest, cueWaits = s.injectOnCue(ctx)
 	}
 	if op == nil && !over {

@@ -152,6 +152,7 @@ func (s *script) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 		case len(r.parts) == 0:
 		case r.parts[0].op.Time > ctx.Time:
 			wake = gen.Sooner(wake, r.parts[0].op.Time)
+		case r.parts[0].fault.Params.Wait && anyUnsteady(ctx):
 		case op == nil || r.parts[0].position < s.queues[first].parts[0].position:
 			p := r.parts[0].op
 			if due := ctx.FillFor(histories.Op{F: p.F, Value: p.Value}, r.process); due != nil {

@@ -84,6 +84,16 @@ func (s *schedule) holders(now histories.Time) (kinds []int) {
 	return kinds
 }
 
+// noteUnsteady returns s with the present value of anyUnsteady.
+func (s *schedule) noteUnsteady(ctx gen.Context) *schedule {
+	if s.steppers == nil || s.unsteady == anyUnsteady(ctx) {
+		return s
+	}
+	next := *s
+	next.unsteady = !s.unsteady
+	return &next
+}
+
 // yieldsToSteps reports whether the stepper of another kind keeps the faults of the state i waiting.
 func (s *schedule) yieldsToSteps(now histories.Time, i int) bool {
 	holders := s.holders(now)

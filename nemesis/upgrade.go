@@ -12,11 +12,11 @@ import (
 )
 
 // This file schedules the steps of a rolling upgrade. Like an operator, the schedule takes a step only if the
-// system has served since the previous one. So a mixed cluster that cannot serve stays mixed until the run ends,
+// previous victim is healthy, and the system has served since. So a mixed cluster that cannot serve stays mixed until the run ends,
 // and the test of recovery judges it in that state.
 
 var upgradeTraits = traits{
-	params:    []string{"shape"},
+	params:    []string{"shape", "wait"},
 	steps:     upgrade{},
 	followUps: []Kind{Kill, Power, Pause}, // the node crashes while its next version converts its data
 	validate: func(p Params) []string {
@@ -29,8 +29,13 @@ var upgradeTraits = traits{
 
 func (f Fault) migrates() bool { return f.Kind == Upgrade && f.Params.Shape == rollout.Migrate }
 
-// upgrading returns the nodes that have a next version.
-func (c Cluster) upgrading() []string { return without(c.Nodes, without(c.Nodes, c.Upgrades)) }
+// upgrading returns the nodes that have a next version, in the order of their upgrade.
+func (c Cluster) upgrading() []string { return without(c.Upgrades, without(c.Upgrades, c.Nodes)) }
+
+// anyUnsteady reports whether a node may be in a crash loop after its step. No further step may begin then.
+func anyUnsteady(ctx gen.Context) bool {
+	return slices.ContainsFunc(ctx.Roles(), func(p histories.Player) bool { return p.Unsteady })
+}
 
 func (upgrade) check(p Plan) error {
 	switch {
@@ -49,6 +54,10 @@ func (upgrade) check(p Plan) error {
 
 // The first and the last step are planned at these shares of the load's duration, and the others evenly between them.
 const firstStepAt, lastStepAt = 0.3, 0.75
+
+// stagePause is the least time between two steps, if the run may be extended. Errors in the first second after a step
+// are expected, and the rest shows whether this mixture of versions fails requests.
+const stagePause = 4 * time.Second
 
 // upgrade is the stepper of a rolling upgrade.
 type upgrade struct {
@@ -109,10 +118,10 @@ func (u upgrade) stuck(now histories.Time) bool {
 	return u.failed || u.awaitsService() && now >= u.at.Add(stuckPatience*u.rules.pace.Patience)
 }
 
-// next returns the fault of the next step. Nodes are replaced in their order, but a leader comes last. Many systems
+// next returns the fault of the next step. Nodes are replaced in the order of Cluster.Upgrades, but a leader comes last. Many systems
 // demand that, since an old follower may not understand a new leader.
 func (u upgrade) next(sc clusterState, d draws) (f Fault, ok bool) {
-	f = Fault{Kind: Upgrade, Params: Params{Shape: u.steps[u.over]}}
+	f = Fault{Kind: Upgrade, Params: Params{Shape: u.steps[u.over], Wait: true}}
 	// A follow-up may have struck the latest victim during its start, so that its new version has not answered yet.
 	if n := len(u.replaced); n > 0 && slices.Contains(halted(sc.inForce), u.replaced[n-1]) {
 		return f, false
@@ -157,7 +166,11 @@ func (u upgrade) after(ev gen.Op, f Fault) stepper {
 		}
 	case ev.Type == histories.OK:
 		u.over, u.service = u.over+1, u.service.anew()
-		return u.planned(ev.Time.Add(u.rules.interval / 2))
+		pause := u.rules.interval / 2
+		if u.rules.pace.Overtime > 0 {
+			pause = max(pause, stagePause)
+		}
+		return u.planned(ev.Time.Add(pause))
 	}
 	return u
 }

@@ -161,3 +161,74 @@ func TestImpossibleUpgrades(t *testing.T) {
 		}
 	}
 }
+
+func TestStepsFollowTheOrderAndLeaveTimeBetweenThem(t *testing.T) {
+	p := upgradePlan(4)
+	p.Upgrades, p.TimeLimit = []string{"migrate", "n3", "n2", "n4", "n1"}, 20*time.Second
+	r := newPacedRun(t, 1, p)
+	r.primaries = func(histories.Time) []string { return []string{"n2"} }
+	steps, _ := r.play()
+	var replaced []string
+	for i, step := range steps {
+		if step.Params.Shape == rollout.Replace {
+			replaced = append(replaced, step.Targets...)
+		}
+		if !step.Params.Wait || i > 0 && step.from < steps[i-1].over+stagePause {
+			t.Errorf("step %d does not wait: %v", i, steps)
+		}
+	}
+	if want := []string{"n3", "n4", "n1", "n2"}; !slices.Equal(replaced, want) {
+		t.Errorf("replaced %v, want %v", replaced, want)
+	}
+}
+
+// wobbling tells its generator that n1 is unsteady during a period.
+type wobbling struct {
+	gen.Generator
+	from, to time.Duration
+}
+
+func (w wobbling) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	if now := ctx.Time.Duration(); w.from <= now && now < w.to {
+		ctx = ctx.WithRoles([]histories.Player{{Node: "n1", Unsteady: true}})
+	}
+	op, rest, at := w.Generator.Op(ctx)
+	if w.Generator = rest; rest == nil {
+		return op, nil, at
+	}
+	return op, &w, at
+}
+
+func (w wobbling) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	w.Generator = w.Generator.Update(ctx, ev)
+	return &w
+}
+
+func TestFaultsWaitForAnUnsteadyNode(t *testing.T) {
+	const from, to = 25 * time.Second, 45 * time.Second
+	p := upgradePlan(3, Partition)
+	work := gen.Clients(gen.Repeat(gen.Of(gen.Op{F: "read"})))
+	script := func(wait bool) gen.Generator {
+		op := InjectOp(Fault{ID: "step", Kind: Upgrade, Targets: []string{"n2"}, Params: Params{Wait: wait}})
+		op.Time = histories.Time(from + time.Second)
+		return gen.Any(gen.TimeLimit(p.TimeLimit, work), Script([]histories.Op{op}, histories.Time(p.TimeLimit)))
+	}
+	for name, c := range map[string]struct {
+		faults gen.Generator
+		waits  bool
+	}{"plan": {p.With(work), true}, "schedule": {script(true), true}, "schedule without wait": {script(false), false}} {
+		during, after := 0, 0
+		for _, op := range newPacedRun(t, 1, p).run(&verifying{Generator: &wobbling{c.faults, from, to}}, time.Hour) {
+			switch at := op.Time.Duration(); {
+			case op.F != histories.Inject || op.Type != histories.Invoke || at < from:
+			case at < to:
+				during++
+			default:
+				after++
+			}
+		}
+		if (during == 0) != c.waits || during+after == 0 {
+			t.Errorf("%s: %d faults while n1 is unsteady, and %d later", name, during, after)
+		}
+	}
+}

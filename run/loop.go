@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/loadend"
 	"github.com/torture-harness/torture/internal/data/misconduct"
 	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/data/rollout"
 	"github.com/torture-harness/torture/internal/workloads/canary"
 )
 
@@ -70,6 +71,9 @@ func Loop(ctx context.Context, p Plan, w World, record func(histories.Op) error)
 			return err
 		}
 		if done {
+			if err := l.awaitSteady(ctx); err != nil {
+				return err
+			}
 			return l.awaitReplicas(ctx)
 		}
 	}
@@ -93,9 +97,9 @@ type loop struct {
 	noted histories.Op
 }
 
-// endings are the records with which a world ends a run because of a node's misbehaviour.
+// endings are the records with which a world ends a run because of a node's misbehaviour, or a failed upgrade.
 // Operations in flight stay open.
-var endings = []string{histories.StormRecord, histories.LivelockRecord, misconduct.Record}
+var endings = []string{histories.StormRecord, histories.LivelockRecord, misconduct.Record, rollout.StopRecord}
 
 func (l *loop) step(ctx context.Context) (done bool, err error) {
 	if l.over {

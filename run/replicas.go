@@ -63,7 +63,7 @@ func (l *loop) noteForReplicas(op histories.Op) {
 // or have had their time.
 func (l *loop) awaitReplicas(ctx context.Context) error {
 	sampler, samples := l.world.(replica.Sampler)
-	if l.replicas == nil || !samples || !sampler.BeginFinalSamples() {
+	if l.replicas == nil || l.over || !samples || !sampler.BeginFinalSamples() {
 		return nil
 	}
 	impaired := func(p histories.Player) bool { return p.Failed || p.Damaged }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
@@ -19,7 +20,7 @@ import (
 
 func (tr *Trial) upgrades() bool { return slices.Contains(tr.kinds, nemesis.Upgrade) }
 
-// planUpgrade tells the plan of faults which containers of the trial's system have a next version. A trial without
+// planUpgrade tells the plan of faults which containers of the trial's system have a next version, and their order. A trial without
 // the fault upgrade forgets these versions, so that it needs none of their images.
 func (tr *Trial) planUpgrade() error {
 	if !tr.upgrades() {
@@ -29,7 +30,7 @@ func (tr *Trial) planUpgrade() error {
 	if !upgrade.Declared(*tr.System) {
 		return errors.New("the fault upgrade needs a next version. Pass --upgrade IMAGE, or declare x-torture.upgrade in the compose file")
 	}
-	tr.faults.Upgrades = upgrade.Names(slices.Concat(tr.System.Jobs, tr.System.Nodes))
+	tr.faults.Upgrades = upgrade.Order(*tr.System, tr.Manifest.Seed)
 	if tr.Script == nil && !tr.Manifest.Schedule {
 		return tr.faults.Validate()
 	}
@@ -67,6 +68,7 @@ func (tr *Trial) countingPhases(stats checker.Checker) checker.Checker {
 		if r.Stats != nil {
 			r.Stats[rollout.Kind] = coverage
 		}
+		tr.noteOrder(&r, h)
 		switch gaps := strings.Join(coverage.Gaps(tr.minOps()), ", and "); {
 		case gaps == "":
 			r.Checked = append(r.Checked, coverage.String())
@@ -77,6 +79,40 @@ func (tr *Trial) countingPhases(stats checker.Checker) checker.Checker {
 		}
 		return r
 	})
+}
+
+// awaitSteady keeps a run going while a node may be in a crash loop after its step, so that a short load cannot hide the loop.
+func (l *loop) awaitSteady(ctx context.Context) error {
+	const askEvery = 100 * time.Millisecond
+	unsteady := func(p histories.Player) bool { return p.Unsteady }
+	for limit := l.world.Now().Add(l.grace); !l.over && slices.ContainsFunc(l.world.Roles(), unsteady) && l.world.Now() < limit; {
+		op, ok, err := l.world.Wait(ctx, l.world.Now().Add(askEvery))
+		if err := errors.Join(err, l.happened(op, ok)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteOrder adds the order in which h has upgraded the jobs and nodes to r.
+func (tr *Trial) noteOrder(r *checker.Result, h histories.History) {
+	var names, phrases []string
+	for _, v := range rollout.In(h) {
+		if v.Next != "" {
+			continue
+		}
+		phrase := "the job " + v.Name
+		if n, ok := tr.System.Node(v.Name); ok {
+			phrase = n.Name + " (" + n.Role + ")"
+		}
+		names, phrases = append(names, v.Name), append(phrases, phrase)
+	}
+	if r.Stats != nil && names != nil {
+		r.Stats[rollout.Kind+"-order"] = names
+	}
+	if len(names) > 1 {
+		r.Checked = slices.Insert(r.Checked, 0, "the upgrade in this order: "+strings.Join(phrases, ", "))
+	}
 }
 
 // withGap returns r, a result of the checker stats, with a further anomaly that makes it vacuous.

@@ -100,6 +100,9 @@ type Node struct {
 	// Healthcheck means that the image's health check, if it has one, stands in for a nil Ready.
 	// A Boot of 0 then becomes the time that this check allows for a start, or DefaultBoot if that is longer.
 	Healthcheck bool `json:"healthcheck,omitempty"`
+	// Health is the container's health check, for which the steps of an upgrade wait. nil stands for that of the
+	// present image. A probe without Exec means that the container has none.
+	Health *Probe `json:"health,omitempty"`
 	// Leader succeeds while the node considers itself the leader. It is polled, for
 	// --aim and for reports; no checker relies on it.
 	Leader *Probe `json:"leader,omitempty"`
@@ -155,6 +158,8 @@ type Upgrade struct {
 	Image   Image    `json:"image,omitzero"`    // zero: Node.Image
 	Command []string `json:"command,omitempty"` // nil: Node.Command
 	Env     []string `json:"env,omitempty"`     // NAME=value; each replaces the entry of Node.Env with that name
+	// Local is a name that replaces Image.Ref if the engine already has an image of that name.
+	Local string `json:"local,omitempty"`
 }
 
 // Dependency is a node, job or bystander that must have started before another one starts.

@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/data/rollout"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
@@ -26,7 +27,7 @@ import (
 //	failed-disk        the node gave up on a disk that a fault made fail or stall
 //	repaired-disk      the cure of such a fault restarted the node
 //	supervised         the node may end by itself, and is restarted; it must not
-//	                   keep ending in the final phase
+//	                   keep ending in the final phase, or after a step of an upgrade
 //	removed            the node was out of its group
 //	panic              the node panicked
 //	external, oom      something outside the run ended the node: the verdict is Unknown
@@ -74,6 +75,7 @@ func Panics() checker.Checker {
 		}
 		if len(line.Crashes) > 0 {
 			crashLoops(f, h, line)
+			upgradeLoop(f, h, line)
 		}
 		if len(removed) > 0 {
 			f.Skipped("exits and fatal log lines of " + strings.Join(slices.Sorted(maps.Keys(removed)), ", ") + " while out of the group: a removed member may end")
@@ -109,6 +111,23 @@ func crashLoops(f *checker.Findings, h histories.History, line *timeline.Timelin
 		if ops := ends[node]; len(ops) >= loopMin {
 			f.Addf("unplanned-crash", ops[:loopMin], "op %d: %s crashed without a fault: %d times in a row in the final phase", ops[0], node, len(ops))
 		}
+	}
+}
+
+// upgradeLoop reports the node at which an upgrade has stopped because it kept exiting.
+func upgradeLoop(f *checker.Findings, h histories.History, line *timeline.Timeline) {
+	stop, at, stopped := rollout.StopIn(h)
+	if !stopped || !stop.Loops() {
+		return
+	}
+	var ops []int
+	for _, c := range line.Crashes {
+		if c.Node == stop.Node && c.Kind == histories.CrashSupervised && c.From < at {
+			ops = append(ops, c.From)
+		}
+	}
+	if ops = ops[max(0, len(ops)-stop.Exits):]; len(ops) > 0 {
+		f.Addf("unplanned-crash", ops[:min(len(ops), loopMin)], "op %d: %s crashed without a fault: %d times after its step of the upgrade, which stopped there", ops[0], stop.Node, stop.Exits)
 	}
 }
 

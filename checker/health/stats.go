@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/idempotent"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
@@ -247,8 +248,10 @@ func (s *stats) faults(h histories.History) {
 		injected, outages := len(faults), s.outages(h, faults)
 		cameBack := outages.requests > 0 && outages.successes >= max(1, s.o.MinOps)
 		if cameBack {
-			s.Looked("whether clients are served after " + outages.describe(kind))
 			during = max(during, outages.successes)
+		}
+		if cameBack && !faultkind.HasSteps(kind) { // the phrase would name only the services that one step takes away as a whole
+			s.Looked("whether clients are served after " + outages.describe(kind))
 		}
 		if uncured > 0 {
 			s.Emptyf("fault-not-cured:"+kind, "could not verify that %d of %d %s faults ended", uncured, injected, kind)

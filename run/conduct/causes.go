@@ -59,15 +59,17 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 // if the run goes on after its time limit.
 func (c *Conductor) announceExtension(m store.Manifest) func(histories.Op) {
 	due := m.TimeLimitMax > 0 && !m.Schedule && m.Sequence == ""
-	why := "too few operations have succeeded so far"
-	if slices.Contains(m.Nemesis, rollout.Kind) {
+	why, with := "too few operations have succeeded so far", " with "+overtimeFaults(m.Aim)+","
+	if slices.Equal(m.Nemesis, []string{rollout.Kind}) {
+		why, with = "the upgrade is unfinished", ""
+	} else if slices.Contains(m.Nemesis, rollout.Kind) {
 		why = "the upgrade is unfinished, or " + why
 	}
 	return func(op histories.Op) {
 		inMainPhase := op.Process.Client() && op.Type == histories.Invoke && !op.Final && op.Ext[histories.Aftermath] == nil
 		if due && inMainPhase && op.Time.Duration() > m.TimeLimit-m.Quiet+time.Second {
 			due = false
-			c.say(fmt.Sprintf("%s: the run goes on with %s, until %v at the latest. --time-limit sets a fixed end", why, overtimeFaults(m.Aim), m.TimeLimitMax))
+			c.say(fmt.Sprintf("%s: the run goes on%s until %v at the latest. --time-limit sets a fixed end", why, with, m.TimeLimitMax))
 		}
 	}
 }

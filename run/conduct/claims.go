@@ -1,10 +1,13 @@
 package conduct
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/targetkind"
+	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -33,7 +36,19 @@ func (o *Outcome) noteClaims(tr *run.Trial, h histories.History) {
 	}
 	r.Leaderless = m.Application && tr.System != nil && realsystem.IsPlainApplication(*tr.System)
 	c := r.Claims()
-	o.Exposed, o.Finds, o.Misses = c.Exposed, c.Finds, append(c.Misses, lackingVariants(m)...)
+	o.Exposed, o.Finds, o.Misses = c.Exposed, c.Finds, slices.Concat(upgradeMisses(tr, o.Result), c.Misses, lackingVariants(m))
+}
+
+// upgradeMisses returns the defects of a deployment that a valid run with an upgrade could not show, each with what to try.
+func upgradeMisses(tr *run.Trial, r checker.Result) (misses []string) {
+	m := tr.Manifest
+	if tr.System == nil || m.Schedule || r.Verdict != checker.Valid || !slices.Contains(m.Nemesis, string(nemesis.Upgrade)) {
+		return nil
+	}
+	if len(upgrade.Services(*tr.System, upgrade.Names(tr.System.Nodes))) > 1 {
+		misses = append(misses, fmt.Sprintf("an upgrade that fails in another order of the services: --seed %d reverses the order", m.Seed^1))
+	}
+	return append(misses, "incompatible versions of data that this workload does not touch: a run with another --workload")
 }
 
 // permitsAnomalies reports whether a permit of the target applies under the trial's flags and faults.

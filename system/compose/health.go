@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// healthcheck sets the probe Ready of n, and its time for a start.
+// healthcheck sets the probes Ready and Health of n, and its time for a start.
 func (r *reader) healthcheck(s *service, n *system.Node, all []*service) {
 	if s.product != nil && s.product.slow {
 		n.Boot = histories.Duration(slowBoot)
@@ -20,6 +20,7 @@ func (r *reader) healthcheck(s *service, n *system.Node, all []*service) {
 		n.Healthcheck = waitsUntil(all, s, types.ServiceConditionHealthy)
 		return
 	case h.Disable || len(h.Test) > 0 && h.Test[0] == "NONE" || s.at("healthcheck", "test").invalid:
+		n.Health = new(system.Probe)
 		return
 	case len(h.Test) == 0:
 		n.Healthcheck = true
@@ -30,7 +31,7 @@ func (r *reader) healthcheck(s *service, n *system.Node, all []*service) {
 	default:
 		r.wrong(s.at("healthcheck", "test"), "healthcheck has no command. Set test to a string, or to a list that starts with CMD or CMD-SHELL")
 	}
-	n.Boot = max(n.Boot, histories.Duration(allowance(h)))
+	n.Health, n.Boot = n.Ready, max(n.Boot, histories.Duration(allowance(h)))
 }
 
 // slowBoot is the time for a start of the systems that often need more than system.DefaultBoot.

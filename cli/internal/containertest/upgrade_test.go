@@ -4,7 +4,10 @@ package containertest
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
@@ -34,7 +37,7 @@ func TestContainerUpgrade(t *testing.T) {
 	}
 	s.part(t, "compatible", func(t *testing.T) {
 		d, _, dir := s.judge(t, flags(t, "-tell=/dev/null node", "-h", "24s")...)
-		d.Want(t, clitest.ExitValid, "the old cluster (", "the mixed cluster (", "the new cluster (")
+		d.Want(t, clitest.ExitValid, "the old cluster (", "the mixed cluster (", "the new cluster (", "in this order: the job migrate, n1 (store), n2 (store)")
 		shared := filepath.Join(t.TempDir(), "shared")
 		clitest.Start(t, program, nil, "share", dir, shared).Wait(t).Want(t, clitest.ExitValid)
 		if found := clitest.PasswordsIn(t, shared); found != nil || clitest.PasswordsIn(t, filepath.Join(dir, "nodes")) == nil {
@@ -48,7 +51,28 @@ func TestContainerUpgrade(t *testing.T) {
 	})
 	s.part(t, "failed migration", func(t *testing.T) {
 		d, _, _ := s.judge(t, flags(t, "node", "-defect=schema", "3s")...)
-		d.Want(t, clitest.ExitVacuous, "job migrate: its next version ended with exit code 1", `unknown defect`)
+		d.Want(t, clitest.ExitUnknown, "job migrate: its next version ended with exit code 1", `unknown defect`)
+	})
+	// stopped returns the flags of a run of two nodes that have a restart policy, and this next version.
+	stopped := func(t *testing.T, next string) []string {
+		file := clitest.Write(t, "compose.yaml", fmt.Sprintf("services: {store: {image: %q, deploy: {replicas: 2}, restart: always, x-torture: {boot: 6s, upgrade: %s}}}", image, next))
+		return []string{"--compose", file, "--nemesis", "upgrade", "--json"}
+	}
+	s.part(t, "crash loop", func(t *testing.T) {
+		d, _, _ := s.judge(t, append(stopped(t, "{command: -defect=schema}"), "--time-limit", "5s")...)
+		d.Want(t, clitest.ExitInvalid, "unplanned-crash", "after its step of the upgrade, which stopped there", "did not reach n2")
+	})
+	// Only the next image has a health check, and that lacks its program. The flag names this image by its tag.
+	s.part(t, "unhealthy", func(t *testing.T) {
+		tag := fmt.Sprint("2.", os.Getpid())
+		build := exec.Command("docker", "build", "-t", "stranger:"+tag, "-")
+		build.Stdin = strings.NewReader("FROM " + image + "\nHEALTHCHECK CMD [\"/check\"]\n")
+		if out, err := build.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		t.Cleanup(func() { _ = exec.Command("docker", "rmi", "stranger:"+tag).Run() })
+		d, _, _ := s.judge(t, append(stopped(t, "{}"), "--time-limit", "5s", "--upgrade", tag)...)
+		d.Want(t, clitest.ExitInvalid, "n1 did not become healthy", "the health check fails", "did not reach n2")
 	})
 	// The next version looks for its data in another file. Each version alone is correct.
 	s.part(t, "controls", func(t *testing.T) {

@@ -72,7 +72,7 @@ func (p Planner) DryRun(t targets.Target, s spec.Spec, project compose.Project) 
 			return d, err
 		}
 		d.Services = dryRunRows(*tr.System, project)
-		for _, line := range []string{realsystem.SharedNotice(*tr.System, m.Nemesis, tr.Triggers()), upgrade.Notice(*tr.System)} {
+		for _, line := range append([]string{realsystem.SharedNotice(*tr.System, m.Nemesis, tr.Triggers()), upgrade.Notice(*tr.System)}, upgrade.Warnings(*tr.System)...) {
 			if line != "" {
 				note(line)
 			}

@@ -63,6 +63,11 @@ func (r *Roster) SetFailed(name string, failed bool) {
 	r.update(name, func(p *histories.Player) { p.Failed = failed })
 }
 
+// SetUnsteady stores whether a node may be in a crash loop after its step of an upgrade.
+func (r *Roster) SetUnsteady(name string, unsteady bool) {
+	r.update(name, func(p *histories.Player) { p.Unsteady = unsteady })
+}
+
 // SetDamaged stores whether a node has a damaged file.
 func (r *Roster) SetDamaged(name string, damaged bool) {
 	r.update(name, func(p *histories.Player) { p.Damaged = damaged })

@@ -24,6 +24,7 @@ import (
 
 // Resolve implements docker.Resolve, which documents it.
 func Resolve(ctx context.Context, s system.System, say func(string)) (system.System, error) {
+	declared := s
 	s.Nodes, s.Jobs, s.Bystanders = slices.Clone(s.Nodes), slices.Clone(s.Jobs), slices.Clone(s.Bystanders)
 	var built, others []*system.Node
 	errs := []error{checkNetworks(s)}
@@ -62,7 +63,7 @@ func Resolve(ctx context.Context, s system.System, say func(string)) (system.Sys
 	if err := adoptImages(ctx, slices.Concat(built, others), say, missing); err != nil {
 		return s, Condense(err)
 	}
-	if err := resolveUpgrades(ctx, s, say); err != nil {
+	if err := resolveUpgrades(ctx, s, declared, say); err != nil {
 		return s, err
 	}
 	s.Bystanders = withoutBystanders(s.Bystanders, gone)

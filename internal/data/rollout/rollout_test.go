@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/rollout"
@@ -23,6 +24,8 @@ import (
 //	hang:NODES    like up, but the cure waits for an answer
 //	stall:NODES   like kill, but the cure waits for an answer
 //	give-up       that cure fails
+//	exit:NODE     the node exits, and its policy restarts it
+//	stop:NODE     the upgrade stops at that node, or without a node at the migration
 //	wait          twenty seconds pass
 func history(t *testing.T, words string) histories.History {
 	var b histories.Builder
@@ -45,6 +48,7 @@ func history(t *testing.T, words string) histories.History {
 	add(rollout.Version{Name: "n1", Version: "v1", Next: "v2"}.Op())
 	add(rollout.Version{Name: "n2", Version: "v1", Next: "v2"}.Op())
 	var hanging nemesis.Fault
+	exits := 0
 	for i, word := range strings.Fields(words) {
 		switch verb, nodes, _ := strings.Cut(word, ":"); verb {
 		case "write", "read":
@@ -52,6 +56,12 @@ func history(t *testing.T, words string) histories.History {
 			add(histories.Op{Type: histories.OK, F: verb, Node: "n1"})
 		case "wait":
 			now = now.Add(20 * time.Second)
+		case "exit":
+			exits++
+			record(nodes, histories.CrashRecord, histories.Crash{Kind: histories.CrashSupervised})
+			record(nodes, histories.RestartRecord, histories.Restart{Life: 2 + i})
+		case "stop":
+			add(rollout.Stop{Node: nodes, Why: "the last error", Exits: exits}.Op())
 		case "give-up":
 			complete(nemesis.CureOp(hanging), hanging, histories.Info)
 		default:
@@ -132,5 +142,24 @@ func TestExplanationNamesTheVersions(t *testing.T) {
 	told = fmt.Sprint(story.Explain(story.Run{History: h, Foreign: true}, []checker.Anomaly{{Kind: "lost", Ops: []int{3, h.Len() - 1}}}))
 	if !strings.Contains(told, "n1 and n2 on v1 (old)") || !strings.Contains(told, "n1 and n2 on v2 (new)") {
 		t.Errorf("want the versions at the write and at the read: %s", told)
+	}
+}
+
+func TestVerdictOfAStoppedUpgrade(t *testing.T) {
+	for words, want := range map[string]string{
+		"write hang:n1 stop:n1":                       "invalid [no-recovery]",
+		"write hang:n1 exit:n1 stop:n1":               "invalid [no-recovery]",
+		"write up:n1 exit:n1 exit:n1 exit:n1 stop:n1": "invalid [unplanned-crash]",
+		"write up:n1 exit:n1 exit:n1 exit:n1 read":    "valid []",
+		"write stop": "unknown []",
+	} {
+		r := checker.All("run", health.Panics(), recovery.Checker(recovery.Options{Nodes: []string{"n1", "n2"}})).Check(t.Context(), history(t, words))
+		var kinds []string
+		for _, a := range r.Anomalies {
+			kinds = append(kinds, a.Kind)
+		}
+		if got := fmt.Sprint(r.Verdict, " ", kinds); got != want {
+			t.Errorf("%s: got %s, want %s", words, got, want)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -56,7 +57,10 @@ func withFlag(s system.System, value string) (system.System, error) {
 	return changed(s, func(n system.Node) system.Node {
 		if selected(n) {
 			u := *cmp.Or(n.Upgrade, new(system.Upgrade))
-			u.Image = imageNamed(next, n.Image)
+			u.Image, u.Local = imageNamed(next, n.Image), ""
+			if ref := retagged(n.Image, next); ref != "" {
+				u.Image.Ref, u.Local = ref, next
+			}
 			n.Upgrade = &u
 		}
 		return n
@@ -70,6 +74,21 @@ func sameSource(a, b system.Image) bool {
 		return true
 	}
 	return a.Ref == b.Ref && reflect.DeepEqual(a.Recipe, b.Recipe)
+}
+
+// version matches the values that may be a tag as well as the name of an image, such as 17 or 8.0-alpine.
+var version = regexp.MustCompile(`^[0-9][\w.-]*$`)
+
+// retagged returns the name of old with that tag. It returns "" unless the tag is a version, and old has a name but no recipe.
+func retagged(old system.Image, tag string) string {
+	if old.Recipe != nil || old.Ref == "" || strings.HasPrefix(old.Ref, "sha256:") || !version.MatchString(tag) {
+		return ""
+	}
+	name, _, _ := strings.Cut(old.Ref, "@")
+	if i := strings.LastIndexByte(name, ':'); i > strings.LastIndexByte(name, '/') { // an earlier colon precedes a registry's port
+		name = name[:i]
+	}
+	return name + ":" + tag
 }
 
 // imageNamed returns the image that follows old. If old has a recipe, a name without a tag or a path is a

@@ -2,6 +2,7 @@ package hunts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,10 @@ type Examination struct {
 	// Replays leaves them out.
 	OldAlone Frequency `json:"old-alone,omitzero"`
 	NewAlone Frequency `json:"new-alone,omitzero"`
+	// Order has the services in the order in which the run has upgraded them, if there were several. Reversed counts the
+	// replays with the opposite order. Replays leaves them out too.
+	Order    []string  `json:"order,omitempty"`
+	Reversed Frequency `json:"reversed,omitzero"`
 	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
 	SecondTries int `json:"second-tries,omitempty"`
 }
@@ -60,7 +65,7 @@ func (e Examination) String() string {
 	if e.Control.Replays > 0 && e.Control.Failed == 0 {
 		told = append(told, "The same load without faults did not show it in "+plural.Count(e.Control.Replays, "run"))
 	}
-	told = append(told, e.versions()...)
+	told = slices.Concat(told, e.versions(), e.order())
 	if e.SecondTries > 0 {
 		told = append(told, "A second try followed "+plural.Count(e.SecondTries, "failed start"))
 	}
@@ -115,16 +120,39 @@ func (e Examination) versions() []string {
 		return nil
 	}
 	told := []string{"It showed " + strings.Join(counts, ", and ")}
-	failed, replays := e.Before.Failed+e.After.Failed, e.Before.Replays+e.After.Replays
 	switch {
 	case old.Failed > 0:
 		return append(told, "So it does not need the upgrade")
 	case next.Failed > 0:
 		return append(told, "So the new version has it even without an upgrade")
-	case len(counts) == 2 && 2*failed > replays:
+	case len(counts) == 2 && e.mostlyFails():
 		return append(told, "So the upgrade is its likely cause")
 	}
 	return append(told, "That is too little to tell whether the upgrade is its cause")
+}
+
+// mostlyFails reports whether most replays of the run's own upgrade have failed. Only then does a passed control say something.
+func (e Examination) mostlyFails() bool {
+	return 2*(e.Before.Failed+e.After.Failed) > e.Before.Replays+e.After.Replays
+}
+
+// order returns sentences about the replays with the services in reverse order. It returns nil if the upgrade
+// had no order, or if the failure does not need the upgrade.
+func (e Examination) order() []string {
+	if e.Order == nil || e.OldAlone.Failed+e.NewAlone.Failed > 0 {
+		return nil
+	}
+	order := strings.Join(e.Order, " before ")
+	told := fmt.Sprintf("The run upgraded %s, and it showed in %v with the reverse order", order, e.Reversed)
+	switch {
+	case e.Reversed.Replays == 0:
+		return []string{fmt.Sprintf("The run upgraded %s. No replay has shown whether that order matters", order)}
+	case e.Reversed.Failed > 0:
+		return []string{told, "So it does not depend on that order"}
+	case e.mostlyFails():
+		return []string{told, "So it probably depends on the order"}
+	}
+	return []string{told, "That is too little to tell whether the order matters"}
 }
 
 // moreTelling returns the examination with the smaller failed schedule, or else a. Either may be nil.

@@ -23,3 +23,20 @@ func TestExaminationBlamesTheUpgradeOnlyWithEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestExaminationSaysWhetherTheOrderMatters(t *testing.T) {
+	for _, c := range []struct {
+		own, reversed Frequency
+		want          string
+	}{
+		{Frequency{3, 4}, Frequency{0, 2}, "upgraded app before worker, and it showed in 0 of 2 replays with the reverse order. So it probably depends"},
+		{Frequency{1, 4}, Frequency{0, 2}, "too little to tell whether the order matters"},
+		{Frequency{3, 4}, Frequency{1, 1}, "does not depend on that order"},
+		{Frequency{3, 4}, Frequency{}, "No replay has shown whether that order matters"},
+	} {
+		e := Examination{Run: "run", Faults: []string{"upgrade of n1"}, After: c.own, Order: []string{"app", "worker"}, Reversed: c.reversed}
+		if !strings.Contains(e.String(), c.want) {
+			t.Errorf("got %q, want %q", e, c.want)
+		}
+	}
+}

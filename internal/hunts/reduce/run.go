@@ -31,6 +31,7 @@ import (
 	"github.com/torture-harness/torture/report/story"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -58,6 +59,7 @@ type Options struct {
 type Run struct {
 	conductor *conduct.Conductor
 	target    targets.Target
+	system    *system.System // nil for a built-in target
 	dir       string
 	manifest  store.Manifest // of a replay
 	search    Search
@@ -66,7 +68,7 @@ type Run struct {
 	gate     *clusters.Gate
 	admitted chan admitted // from admit to replay
 	replays  atomic.Int64  // that enter has counted
-	waiting  atomic.Int64  // number of replays on one version that wait for room
+	waiting  atomic.Int64  // number of controls that wait for room
 	scratch  string        // folder with a store for each replay
 	failed   sync.Map      // has the stores of the replays that have shown the anomaly, unless a message has named them
 	repeated atomic.Bool   // some replay has shown the anomaly
@@ -107,7 +109,7 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	m.ID, m.TimeLimitMax, m.End, m.Done = filepath.Base(dir)+"-shrunk", 0, 0, nil
 	symptoms := symptom.In(h, anomalies)
 	r := &Run{
-		conductor: c, target: tr.Target, dir: dir, manifest: m, wanted: options.wanted(symptoms, a),
+		conductor: c, target: tr.Target, system: tr.System, dir: dir, manifest: m, wanted: options.wanted(symptoms, a),
 		gate: clusters.NewGate(tr.System, options.Clusters), admitted: make(chan admitted, clusters.Most),
 	}
 	r.search = Search{
@@ -200,12 +202,13 @@ func (r *Run) Shrink(ctx context.Context, limit time.Duration) (small Shrunk, er
 	}
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	controls := r.startVersionControls(limited)
+	controls := r.startControls(limited)
 	res, err := r.search.Shrink(limited)
 	if res.Run == "" { // passed controls would mean nothing
 		cancel()
 	}
-	res.OldAlone, res.NewAlone = controls()
+	controlled := controls()
+	res.OldAlone, res.NewAlone, res.Order, res.Reversed = controlled.OldAlone, controlled.NewAlone, controlled.Order, controlled.Reversed
 	if res.Run != "" && r.search.Whole.changesVersions() && !res.Schedule.changesVersions() { // that failure had the old version alone
 		res.OldAlone.Failed++
 		res.OldAlone.Replays++

@@ -42,7 +42,7 @@ func Checker(o Options) checker.Checker {
 		if o.External {
 			j.Skipped("faults, crashes and logs of nodes that torture did not start")
 		}
-		if !ended {
+		if j.judgeStop(); !ended {
 			j.Skipped("recovery of nodes: the run does not end with final operations (such as final reads) on a fault-free cluster")
 			j.judgeUpgraded()
 			return j.Result()

@@ -3,6 +3,7 @@ package recovery
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/histories"
@@ -10,7 +11,26 @@ import (
 	"github.com/torture-harness/torture/internal/data/rollout"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
+
+// judgeStop judges an upgrade that has stopped. A failed migration leaves the run without a verdict, since it may
+// be a mistake in the set-up. The checker panics reports a node that kept exiting.
+func (j judge) judgeStop() {
+	switch stop, i, stopped := rollout.StopIn(j.h); {
+	case !stopped || stop.Loops():
+	case stop.Node == "":
+		why, log, quotes := strings.Cut(strings.TrimSpace(stop.Why), "\n")
+		if quotes {
+			why += ". Its log ends with: " + strings.TrimSpace(log[strings.LastIndexByte(log, '\n')+1:])
+		}
+		j.Undecided(reason.Independent(j.Stats, "the migration has failed, so the run ended before any node was upgraded: "+why))
+	default:
+		j.With(fact.Nodes.Are(stop.Node)).Addf(noRecovery, []int{j.line.Started(stop.Node, i), i},
+			"%s did not become healthy after its step of the upgrade, even after %v without any other fault: %.400s. The upgrade stopped there. If the node needs longer, declare a longer boot time",
+			stop.Node, stop.Waited, stop.Why)
+	}
+}
 
 // judgeUpgraded reports the nodes that never answered after a start in their next version. Such a start leaves its fault
 // uncured, so the final operations are not judged. The node must have been silent for the recovery time after all other faults.

@@ -73,7 +73,7 @@ func resolve(ctx context.Context, tr *run.Trial, say func(string)) (system.Syste
 			say(line)
 		}
 	}
-	for _, line := range realsystem.DiskNotices(tr.Manifest) {
+	for _, line := range slices.Concat(upgrade.Warnings(s), realsystem.DiskNotices(tr.Manifest)) {
 		say(line)
 	}
 	return s, nil

@@ -147,7 +147,7 @@ func addSources(to *secret.Sources, n system.Node) {
 }
 
 func probesOf(n *system.Node) []*system.Probe {
-	all := []*system.Probe{&n.Alive, n.Ready, n.Leader}
+	all := []*system.Probe{&n.Alive, n.Ready, n.Health, n.Leader}
 	if n.Replica != nil {
 		all = append(all, &n.Replica.Probe)
 	}
