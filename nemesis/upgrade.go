@@ -55,9 +55,9 @@ func (upgrade) check(p Plan) error {
 // The first and the last step are planned at these shares of the load's duration, and the others evenly between them.
 const firstStepAt, lastStepAt = 0.3, 0.75
 
-// stagePause is the least time between two steps, if the run may be extended. Errors in the first second after a step
-// are expected, and the rest shows whether this mixture of versions fails requests.
-const stagePause = 4 * time.Second
+// stagePause is the least time between two steps, if the run may be extended. Errors in the first two seconds after a
+// step do not count, and the rest shows whether this mixture of versions fails requests.
+const stagePause = 5 * time.Second
 
 // upgrade is the stepper of a rolling upgrade.
 type upgrade struct {
