@@ -13,6 +13,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -58,6 +59,7 @@ func (o outcome) has(kind string) bool {
 }
 
 func TestStoreThatDoesNotServeHasNotRecovered(t *testing.T) {
+	short.Skip(t, "whole recovery times")
 	eachSubject(t, func(t *testing.T, s subject) {
 		for _, a := range ailments {
 			if o := s.suffer(t, a, time.Hour); !o.has("no-recovery") {
@@ -75,6 +77,7 @@ func TestFinalReadsAloneAreNoService(t *testing.T) {
 }
 
 func TestSlowRecoveryGetsTheWholeTime(t *testing.T) {
+	short.Skip(t, "whole recovery times")
 	eachSubject(t, func(t *testing.T, s subject) {
 		s.Recovery, s.Timeout = time.Second, 400*time.Millisecond
 		for _, a := range ailments {

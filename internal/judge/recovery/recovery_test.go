@@ -131,6 +131,7 @@ func (c course) verdict(t *testing.T, o Options, seed uint64, prelude ...histori
 
 // TestVerdicts judges each course with canaries, and as the aftermath of an application.
 func TestVerdicts(t *testing.T) {
+	short.Skip(t, "long courses of many services")
 	flaky, taken, contended := failing("", 0.3, "busy"), failing("", 0.3, "HTTP 409"), failing("", 0.7, "deadlock")
 	starved := func(leader string) service {
 		return func(r request) string {
@@ -179,7 +180,7 @@ func TestVerdicts(t *testing.T) {
 		for _, underLoad := range []time.Duration{0, 10 * time.Second} {
 			wrong := uint64(0)
 			var example checker.Result
-			runs := short.Rounds(*seeds)
+			runs := *seeds
 			for seed := range runs {
 				if r := c.verdict(t, Options{Undeclared: c.undeclared, UnderLoad: underLoad}, seed); r.Verdict != c.want {
 					wrong++
