@@ -106,18 +106,19 @@ func (g *healthGate) await(ctx context.Context, m *cluster.ForeignNode, step str
 // next step waits until the node is steady. If the node is not healthy after limit without any other fault, the run ends.
 func (g *healthGate) watch(ctx context.Context, m *cluster.ForeignNode, w *healthWatch, check *system.Probe, limit time.Duration) {
 	before, steady, stop := g.exits[m.Name].Load(), steadyTime, rollout.Stop{Node: m.Name}
+	exits := 0                 // unlike stop.Exits, it includes those that another fault may have caused
 	var healthySince time.Time // zero: the present process has not been healthy yet
 	for calmSince, pause := time.Now(), cluster.AskEvery; m.State() != cluster.Broken; {
 		disturbed := g.disturbed(w)
 		if disturbed {
 			calmSince = time.Now()
 		}
-		if n := int(g.exits[m.Name].Load() - before); n > stop.Exits {
-			stop.Exits, healthySince = n, time.Time{}
+		if n := int(g.exits[m.Name].Load() - before); n > exits {
 			g.cluster.Roster.SetUnsteady(m.Name, true)
 			if !disturbed { // a server that fails to start may keep its port open for long, as while it waits for its workers to end
-				steady = max(steady, limit)
+				steady, stop.Exits = max(steady, limit), stop.Exits+n-exits
 			}
+			exits, healthySince = n, time.Time{}
 			if !stop.Loops() { // a rare exit leaves the next process its whole time
 				calmSince = time.Now()
 			}
@@ -144,7 +145,7 @@ func (g *healthGate) watch(ctx context.Context, m *cluster.ForeignNode, w *healt
 		case healthySince.IsZero():
 		case time.Since(healthySince) >= steady:
 			return
-		case stop.Exits == 0:
+		case exits == 0:
 			w.endStep()
 		}
 		if g.cluster.Rest(ctx, pause) != nil {

@@ -11,7 +11,7 @@ type Stop struct {
 	Node   string             `json:"node,omitempty"`   // "": the migration has failed
 	Why    string             `json:"why"`              // the migration's error, or the node's last one
 	Waited histories.Duration `json:"waited,omitempty"` // for the node, without any other fault
-	Exits  int                `json:"exits,omitempty"`  // of the node's process since the step, with a code other than 0
+	Exits  int                `json:"exits,omitempty"`  // of the node's process since the step, with a code other than 0, and without any other fault
 }
 
 // loopMin is the number of exits that make a crash loop.
