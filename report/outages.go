@@ -13,10 +13,10 @@ import (
 const outagesShown = 4
 
 // outageLines returns the longest outages in the order of their starts, and the number of the others.
-// If a run had faults but no outage, a line says so.
+// If a run had faults but no outage, a line says so. A vacuous run gets no such line, since it may have had no service at all.
 func outageLines(r checker.Result, hadFaults bool) (lines []string) {
 	all, measured := downtime.OutagesIn(r.Stats)
-	if len(all) == 0 && measured && hadFaults {
+	if len(all) == 0 && measured && hadFaults && r.Verdict != checker.Vacuous {
 		return []string{fmt.Sprintf("none of %v or more", downtime.Shortest)}
 	}
 	longest := slices.SortedStableFunc(slices.Values(all), func(a, b downtime.Outage) int { return cmp.Compare(b.Duration, a.Duration) })

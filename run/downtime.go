@@ -13,7 +13,7 @@ import (
 
 // downtimeCheckers returns the checkers of --max-outage and of the errors during an upgrade, as far as the trial has these.
 func (tr *Trial) downtimeCheckers() (all []checker.Checker) {
-	m, o := tr.Manifest, downtime.Options{Declares: tr.answers()}
+	m, o := tr.Manifest, downtime.Options{Declares: tr.answers(), Undeclared: tr.ownWorkload()}
 	if m.MaxOutage != nil {
 		all = append(all, downtime.Limit(o, *m.MaxOutage, tr.needs()))
 	}
@@ -46,6 +46,18 @@ func (tr *Trial) needs() outage.Needs {
 	n.Groups = slices.Concat([][]string{tr.Nodes, n.Entry}, tr.faults.Quorums)
 	for _, service := range slices.Sorted(maps.Keys(n.Dependencies)) {
 		n.Groups = append(n.Groups, n.Dependencies[service])
+	}
+	if tr.System != nil { // replicas that can never take over do not replace a primary
+		var leaders, writers []string
+		for _, node := range tr.System.Nodes {
+			if node.Leader != nil {
+				leaders = append(leaders, node.Name)
+			}
+			if !node.ReadOnly && slices.Contains(n.Entry, node.Name) {
+				writers = append(writers, node.Name)
+			}
+		}
+		n.Groups = append(n.Groups, leaders, writers)
 	}
 	return n
 }

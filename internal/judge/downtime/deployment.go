@@ -24,6 +24,8 @@ const (
 	// The rate of these failures must be rateFactor times that of the old stage, and so much higher that an
 	// unchanged system shows it with a probability below chanceMax.
 	rateFactor, chanceMax = 3, 0.001
+	// requestsMin is the least number of requests with which a stage without an anomaly counts as checked.
+	requestsMin = 20
 
 	stagesStat = "stages"
 )
@@ -71,13 +73,14 @@ func DeploymentDeclaration() checker.Declaration {
 // the old stage. recovery is the time that a node may take to serve again after a step or a fault.
 func Deployment(o Options, recovery time.Duration) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		found, line := checker.Find(DeploymentDeclaration()), timeline.Of(h)
+		d := deployment{Findings: checker.Find(DeploymentDeclaration()), Options: o, h: h, line: timeline.Of(h), recovery: recovery}
 		if !o.anySuccess(h) {
-			found.Vacuous("no request succeeded in any stage")
-			return found.Result()
+			d.Vacuous("no request succeeded in any stage")
+			return d.Result()
 		}
+		d.steps = d.line.Faults.OfKind(rollout.Kind)
 		all := slices.Collect(o.requests(h))
-		disturbed := disturbedRequests(all, line, recovery)
+		disturbed := d.disturbed(all)
 		var stages []Stage
 		var old []request
 		for i, period := range rollout.Stages(h) {
@@ -91,77 +94,125 @@ func Deployment(o Options, recovery time.Duration) checker.Checker {
 					spared = append(spared, r)
 				}
 			}
-			stage := Stage{period.Name, len(counted), failuresOf(failedOnes(counted)), failuresOf(failedOnes(spared))}
-			switch stages = append(stages, stage); {
-			case i == 0:
+			stages = append(stages, Stage{period.Name, len(counted), failuresOf(failedOnes(counted)), failuresOf(failedOnes(spared))})
+			if i == 0 {
 				old = counted
-			case len(old) < failuresMin || len(counted) < failuresMin:
-				found.Skipped(fmt.Sprintf("errors in the %s cluster: too few requests were free of steps and faults", stage.Name))
-			default:
-				found.Looked(fmt.Sprintf("errors in the %s cluster", stage.Name))
-				compare(found, line, stage.Name, counted, old)
+			} else {
+				d.judge(period.Name, counted, old)
 			}
 		}
 		if len(stages) == 1 {
-			found.Skipped("errors of a deployment: no version has changed")
+			d.Skipped("errors of a deployment: no version has changed")
 		}
-		found.Stats[stagesStat] = stages
-		return found.Result()
+		d.Stats[stagesStat] = stages
+		return d.Result()
 	})
+}
+
+// deployment is the judgement of one history.
+type deployment struct {
+	*checker.Findings
+	Options
+	h        histories.History
+	line     *timeline.Timeline
+	steps    timeline.Faults
+	recovery time.Duration
 }
 
 func failedOnes(all []request) []request {
 	return slices.DeleteFunc(slices.Clone(all), func(r request) bool { return r.outcome != failed })
 }
 
-// disturbedRequests reports for each request whether it may have met a migration, a step or another fault.
+// disturbed reports for each request whether it may have met a migration, a step or another fault. That holds for
 //
-// That also holds for up to the recovery time at a node that needs longer than Settling to serve again, as after an
-// election. All its reads or writes must have failed since the disturbance, and one must succeed before the next step.
-func disturbedRequests(all []request, line *timeline.Timeline, recovery time.Duration) []bool {
+//   - a request during a disturbance, or within Settling after it;
+//   - a client's first failure at a node after a disturbance, since its connection may have been dead; and
+//   - the failures of a node that needs up to the recovery time to serve again, as after an election. All its reads or all
+//     its writes must have failed since the disturbance. If that was a step, the node must serve before the next one.
+func (d deployment) disturbed(all []request) []bool {
+	type connection struct {
+		client histories.Process
+		node   string
+	}
 	type streak struct {
+		sinceStep   bool
 		disturbedAt histories.Time
 		requests    []int
 	}
-	faulty, steps := line.Times(line.Faults.Possibly(), Settling), line.Faults.OfKind(rollout.Kind)
-	disturbed, streaks := make([]bool, len(all)), map[server]streak{}
+	faulty, stepping := d.line.Times(d.line.Faults.Possibly(), Settling), d.line.Times(d.steps.Possibly(), Settling)
+	disturbed, streaks, workedAt := make([]bool, len(all)), map[server]streak{}, map[connection]int{}
 	for i, r := range all {
 		disturbed[i] = faulty.Overlaps(r.began, r.ended)
-		at := server{r.node, r.write}
+		at, via := server{r.node, r.write}, connection{d.h.Process(r.end), r.node}
 		s, failing := streaks[at]
 		switch {
 		case r.outcome != failed:
 			for _, j := range s.requests {
-				disturbed[j] = !slices.ContainsFunc(steps, func(f timeline.Fault) bool { return all[j].end < f.Inject && f.Inject < r.end })
+				disturbed[j] = disturbed[j] || !s.sinceStep || !d.stepBetween(all[j].end, r.end)
 			}
 			delete(streaks, at)
+			workedAt[via] = r.end
+			continue
 		case disturbed[i]:
-			streaks[at] = streak{r.ended, s.requests}
-		case failing && r.ended <= s.disturbedAt.Add(recovery):
-			streaks[at] = streak{s.disturbedAt, append(s.requests, i)}
+			streaks[at] = streak{s.sinceStep || !failing && stepping.Overlaps(r.began, r.ended), r.ended, s.requests}
+		case failing && r.ended <= s.disturbedAt.Add(d.recovery):
+			streaks[at] = streak{s.sinceStep, s.disturbedAt, append(s.requests, i)}
+		}
+		if worked, open := workedAt[via]; open {
+			disturbed[i] = disturbed[i] || slices.ContainsFunc(d.line.Faults, func(f timeline.Fault) bool { return f.Possibly.Overlaps(worked, r.end) })
+			delete(workedAt, via)
 		}
 	}
 	return disturbed
 }
 
-// compare adds an anomaly if the requests of a stage fail clearly more often than the old ones. It also looks at
-// the requests between each two steps, since two versions may meet for only a part of the mixed stage.
-func compare(found *checker.Findings, line *timeline.Timeline, name string, stage, old []request) {
-	samples, rest := [][]request{stage}, stage
-	for _, step := range line.Faults.OfKind(rollout.Kind) {
-		if n := slices.IndexFunc(rest, func(r request) bool { return r.end > step.Inject }); n > 0 {
-			samples, rest = append(samples, rest[:n]), rest[n:]
+// stepBetween reports whether a step began between two ops.
+func (d deployment) stepBetween(from, to int) bool {
+	return slices.ContainsFunc(d.steps, func(f timeline.Fault) bool { return from < f.Inject && f.Inject < to })
+}
+
+// judge compares the requests of a stage with the old ones. The verdict is Unknown if the failures may have another cause
+// than the upgrade.
+func (d deployment) judge(name string, stage, old []request) {
+	if !d.worse(stage, old) {
+		if min(len(stage), len(old)) < requestsMin {
+			d.Skipped(fmt.Sprintf("errors in the %s cluster: too few requests were free of steps and faults. Try --nemesis upgrade alone, without --time-limit", name))
+		} else {
+			d.Looked(fmt.Sprintf("errors in the %s cluster", name))
 		}
-	}
-	if !slices.ContainsFunc(append(samples, rest), func(sample []request) bool { return failsMoreOften(sample, old) }) {
 		return
 	}
 	failures := failedOnes(stage)
 	all := Outage{}.with(failures)
-	found.Addf("failing-deployment", slices.Compact(all.Ops[:]),
-		"%s of %s requests failed in the %s cluster, between %s and %s: %s. No step, migration or other fault was in force, or had ended less than %v before. In the old cluster, %s of %s failed",
+	seen := fmt.Sprintf("%s of %s requests failed in the %s cluster, between %s and %s: %s. In the old cluster, %s of %s failed",
 		plural.Number(all.Failed), plural.Number(len(stage)), name, Brief(failures[0].began.Duration()), Brief(failures[len(failures)-1].ended.Duration()),
-		all.Causes(3), Settling, plural.Number(len(failedOnes(old))), plural.Number(len(old)))
+		all.Causes(3), plural.Number(len(failedOnes(old))), plural.Number(len(old)))
+	others := d.line.Faults.Where(func(f timeline.Fault) bool { return f.Kind != rollout.Kind })
+	recovering := d.line.Times(others.Possibly(), d.recovery)
+	worseWithout := func(doubtful func(request) bool) bool {
+		return d.worse(slices.DeleteFunc(slices.Clone(stage), doubtful), old)
+	}
+	switch {
+	case d.Undeclared && !worseWithout(func(r request) bool { return r.outcome == failed && d.h.Type(r.end) == histories.Fail }):
+		d.Undecided(seen + ". These errors may be right answers to your operations. Report a right refusal as mismatch")
+	case !worseWithout(func(r request) bool { return recovering.Overlaps(r.began, r.ended) }):
+		d.Undecided(seen + ". The system may still have been recovering from other faults. Repeat the run with --nemesis upgrade alone")
+	default:
+		d.Looked(fmt.Sprintf("errors in the %s cluster", name))
+		d.Addf("failing-deployment", slices.Compact(all.Ops[:]), "%s. Requests during a migration, a step or another fault do not count, nor do those of the next %v", seen, Settling)
+	}
+}
+
+// worse reports whether the requests of a stage fail clearly more often than the old ones. It also looks at
+// the requests between each two steps, since two versions may meet for only a part of the mixed stage.
+func (d deployment) worse(stage, old []request) bool {
+	samples, rest := [][]request{stage}, stage
+	for _, step := range d.steps {
+		if n := slices.IndexFunc(rest, func(r request) bool { return r.end > step.Inject }); n > 0 {
+			samples, rest = append(samples, rest[:n]), rest[n:]
+		}
+	}
+	return len(old) > 0 && slices.ContainsFunc(append(samples, rest), func(sample []request) bool { return failsMoreOften(sample, old) })
 }
 
 // failsMoreOften reports whether the requests of sample fail clearly more often than the old ones.

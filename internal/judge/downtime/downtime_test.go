@@ -99,6 +99,10 @@ func (s scene) history(t testing.TB, seed uint64) histories.History {
 		free[client] = at + took
 		add(at+took, op)
 	}
+	return byTime(t, ops)
+}
+
+func byTime(t testing.TB, ops []histories.Op) histories.History {
 	slices.SortStableFunc(ops, func(a, b histories.Op) int { return cmp.Compare(a.Time, b.Time) })
 	for i := range ops {
 		ops[i].Index = i
@@ -372,6 +376,7 @@ func TestDeploymentIsJudgedByItsErrors(t *testing.T) {
 		"a long election":               {store: down(22*second, 28*second)},
 		"a long election meets a fault": {down(22*second, 29*second), []fault{faultAt(27*second, 28*second, nemesis.Kill, "n1")}, ""},
 		"errors under another fault":    {share(0, 0.5, 26*second, 29900*ms), []fault{faultAt(26*second, 28*second, nemesis.Kill, "n1")}, ""},
+		"a slow restart meets a step":   {down(13100*ms, 16500*ms), []fault{faultAt(13100*ms, 13200*ms, nemesis.Kill, "n1")}, ""},
 		"errors of the old version":     {store: share(0, 0.2, 0, 10*second)},
 		"errors between two steps":      {store: share(0, 0.1, 11*second, 16*second), stage: "mixed"},
 		"the next step mends it":        {store: down(10*second, 16500*ms), stage: "mixed"},
@@ -385,6 +390,47 @@ func TestDeploymentIsJudgedByItsErrors(t *testing.T) {
 			if stages := StagesIn(r); len(stages) != 3 || c.stage == "" && r.Verdict != checker.Valid || c.stage != "" && !found {
 				t.Errorf("%s, seed %d: got %v in %v, want an anomaly in the stage %q", name, seed, r.Anomalies, stages, c.stage)
 			}
+		}
+	}
+}
+
+func TestDoubtfulFailuresLeaveADeploymentUndecided(t *testing.T) {
+	step := faultAt(10*second, 11*second, nemesis.Upgrade, "n1")
+	flaky := failing("sold out", func(c call) bool { return c.in(16*second, 22*second) && c.IntN(3) == 0 })
+	own := options
+	own.Undeclared = true
+	for want, c := range map[string]struct {
+		o      Options
+		faults []fault
+	}{
+		"right answers":           {own, []fault{step}},
+		"--nemesis upgrade alone": {options, []fault{step, faultAt(14*second, 15*second, nemesis.Kill, "n1")}},
+	} {
+		r := judge(Deployment(c.o, 10*second), scene{one, 100, 25 * second, flaky, c.faults}.history(t, 1))
+		if r.Verdict != checker.Unknown || !strings.Contains(r.Why, want) {
+			t.Errorf("got %v %s %v, want %q", r.Verdict, r.Why, r.Anomalies, want)
+		}
+	}
+}
+
+// Each of a hundred clients sends a request every five seconds, so most notice a restart only after Settling.
+func TestDeadConnectionsDoNotCountAgainstADeployment(t *testing.T) {
+	for failures, want := range map[int]checker.Verdict{1: checker.Valid, 2: checker.Invalid} {
+		h := scene{one, 1, 0, nil, []fault{faultAt(10*second, 11*second, nemesis.Upgrade, "n1")}}.history(t, 0)
+		var ops []histories.Op
+		for _, op := range h.All() {
+			ops = append(ops, op)
+		}
+		for i := range 600 {
+			op := histories.Op{Time: histories.Time(time.Duration(i) * 50 * ms), Process: histories.Process(i % 100), Type: histories.Invoke, F: "read", Node: "n1"}
+			end := op
+			if end.Type = histories.OK; 200 <= i && i < 200+100*failures && i%2 == 0 {
+				end.Type, end.Error = histories.Fail, "broken pipe"
+			}
+			ops = append(ops, op, end)
+		}
+		if r := judge(Deployment(options, 10*second), byTime(t, ops)); r.Verdict != want {
+			t.Errorf("%d failures of each client: got %v %v, want %v", failures, r.Verdict, r.Anomalies, want)
 		}
 	}
 }

@@ -20,12 +20,14 @@ import (
 type Options struct {
 	// Declares reports whether the workload declares an error as a right answer to the operation f.
 	Declares func(f, err string) bool
+	// Undeclared means that the workload may have further such errors, which only its author knows.
+	Undeclared bool
 }
 
 // OfFile returns the options for a history without a workload. A failure without an error is an answer there, and so are
 // a mismatch and the given errors.
 func OfFile(refusals ...string) Options {
-	return Options{func(_, err string) bool {
+	return Options{Declares: func(_, err string) bool {
 		return err == "" || err == string(system.Mismatch) || slices.Contains(refusals, err)
 	}}
 }
