@@ -304,6 +304,13 @@ func TestOutageNamesItsFaultAndErrors(t *testing.T) {
 	}
 }
 
+func TestUpgradeIsNamedLongAfterItsStep(t *testing.T) {
+	h := scene{one, 20, 45 * second, down(40*second, 43*second), []fault{faultAt(second, 2*second, nemesis.Upgrade, "n1")}}.history(t, 1)
+	if all := Outages(h, options, nil); len(all) == 0 || all[0].Cause() != "after upgrade-1 of n1" {
+		t.Errorf("got %v", all)
+	}
+}
+
 func TestLimitCountsOnlyTheTimeInWhichTheSystemCanServe(t *testing.T) {
 	cut := func(drop map[string][]string) fault {
 		f := faultAt(3*second, 6*second, nemesis.Partition, "n1")

@@ -30,7 +30,7 @@ const (
 	unusualGaps, unusualRequests = 30, 5
 	// Clients have stopped trying if no request is open for idleGaps times that distance, and at least for idleMin.
 	idleGaps, idleMin = 10, 2 * time.Second
-	// aftermath is the time after its end in which a fault may still begin an outage.
+	// aftermath is the time after its end in which a fault may still begin an outage, unless it changes its victims for good.
 	aftermath = 30 * time.Second
 )
 
@@ -320,7 +320,7 @@ func (o *Outage) blame(line *timeline.Timeline) {
 	for _, f := range line.Faults {
 		rank, at, t := inForce, line.Time(f.Inject), f.Traits()
 		switch end := line.Time(f.Possibly.To); {
-		case f.Failed || at > start || end.Add(aftermath) < o.From:
+		case f.Failed || at > start || !t.Lasts && end.Add(aftermath) < o.From:
 			continue
 		case end < o.From:
 			rank, at = ended, end
