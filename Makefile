@@ -6,6 +6,8 @@ export CGO_ENABLED = 0
 
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
+# The short tests need little memory, so fewer garbage collections save their time and that of the linker.
+SHORT_ENV = GOGC=400
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 # SKIP_DOCKER_PACKAGES=yes leaves out the packages that containers-docker tests as a whole.
 DOCKER_PACKAGES = ./docker ./docker/images
@@ -27,7 +29,7 @@ run: build ## build, and test raft: in containers if a Docker Engine answers, el
 	./torture run raft
 
 test: ## test all packages, without containers, long searches and most runs in real time
-	go $(TEST) $(if $(LONG),,-short) $(PACKAGES)
+	$(if $(LONG),,$(SHORT_ENV)) go $(TEST) $(if $(LONG),,-short) $(PACKAGES)
 	go -C examples $(TEST) $(if $(LONG),,-short) ./...
 
 test-long: LONG = 1
