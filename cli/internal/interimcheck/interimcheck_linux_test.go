@@ -20,6 +20,7 @@ func listening(t *testing.T, said *[]string) run.Setting {
 
 // No machine has the memory for these checks, so each is skipped.
 func TestInterimChecksEndWithTheLoad(t *testing.T) {
+	t.Setenv("GOGC", "") // a value from outside would take precedence
 	for final, messages := range map[bool]int{false: 1, true: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			var said []string
