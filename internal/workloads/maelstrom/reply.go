@@ -63,7 +63,7 @@ func (f fields) text(name string) (s string) {
 // CheckReply returns an error unless reply is the _ok of request. The error is a clause about the node.
 func CheckReply(request Body, reply json.RawMessage) error {
 	var f fields
-	json.Unmarshal(reply, &f) // what is no object has no type
+	json.Unmarshal(reply, &f) // a body other than an object leaves the type empty
 	return f.checkType(request, reply)
 }
 
@@ -89,7 +89,7 @@ func wrongReply(request Body, reply json.RawMessage, clause string) error {
 // the wrong type or shape. It is a clause about the node.
 func Complete(workload string, r node.Request, reply json.RawMessage) (Completion, error) {
 	var f fields
-	json.Unmarshal(reply, &f) // what is no object has no type
+	json.Unmarshal(reply, &f) // a body other than an object leaves the type empty
 	if f.text("type") == "error" {
 		return f.failure(workload, r), nil
 	}

@@ -35,7 +35,7 @@ func (s *Services) Has(name string) bool {
 // if the request is itself a reply, since an error could then start an endless exchange.
 func (s *Services) Handle(name, from string, request json.RawMessage, r *rand.Rand) (reply Body) {
 	var f fields
-	json.Unmarshal(request, &f) // what is no object has no type
+	json.Unmarshal(request, &f) // a body other than an object leaves the type empty
 	key, err := node.Canon(f["key"])
 	op := keyOp{f, f.text("type"), string(key)}
 	onKey := name != "lin-tso" && (op.kind == "read" || op.kind == "write" || op.kind == "cas")
