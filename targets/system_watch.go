@@ -120,6 +120,7 @@ type watchState struct {
 
 	compacts bool  // a client's compaction may have taken effect
 	retained int64 // the greatest revision of those compactions
+	loadEnd  int64 // the greatest acknowledged revision of the main phase
 }
 
 // acknowledged has revisions of the acknowledged changes of a key. Without variants, watches begin only
@@ -149,6 +150,9 @@ func (s watchState) after(ev gen.Op) watchState {
 		revision, _ := jsontext.Integer(ev.Value)
 		s.acknowledge(s.indexOf(ev.Key), revision)
 		s.acknowledge(allKeys, revision)
+		if !ev.Final {
+			s.loadEnd = max(s.loadEnd, revision)
+		}
 	case ev.F == "watch" && client < len(s.cursors) && !s.asked[client].Future:
 		k := s.indexOf(ev.Key)
 		s.cursors = slices.Clone(s.cursors)
@@ -298,6 +302,8 @@ func (w *watchCatchUp) Update(_ gen.Context, ev gen.Op) gen.Generator {
 
 // follow returns watches of the key k from a revision on. They end at the last acknowledged write,
 // or when the node refuses. empty is the number of answers so far that did not get beyond after.
+//
+// A compaction may have overtaken the cursor of an idle key. The watches of the last writes then resume at the end of the load.
 func (s watchState) follow(k int, after int64, empty int) gen.Generator {
 	awaitsOnlyOldest := s.compacts && after+1 == s.retained && s.keys[k].greatest == s.retained
 	if awaitsOnlyOldest && empty == oldestTries {
@@ -308,8 +314,11 @@ func (s watchState) follow(k int, after int64, empty int) gen.Generator {
 		if done.Type == histories.OK {
 			reach, _ = reachOf(done.Value, after)
 		}
+		overtaken := done.Type == histories.Fail && done.Error == string(compacted)
 		switch {
-		case refused(done), done.Type == histories.Fail && done.Error == string(compacted), done.Type == histories.OK && reach >= s.keys[k].greatest:
+		case overtaken && after < s.loadEnd && s.loadEnd < s.keys[k].greatest:
+			return s.follow(k, s.loadEnd, 0)
+		case refused(done), overtaken, done.Type == histories.OK && reach >= s.keys[k].greatest:
 			return nil
 		case reach > after:
 			return s.follow(k, reach, 0)

@@ -42,13 +42,19 @@ func serveWatches(tx *transaction, op histories.Op) any {
 		tx.put(retained, histories.Encode(max(oldest, as[int64](op.Value))))
 		return nil
 	}
-	asked, events := as[watchRequest](op.Value), []watchEvent{}
+	asked := as[watchRequest](op.Value)
 	if tx.watchesAfter != nil {
 		asked.After = tx.watchesAfter(tx, asked)
 	}
 	if asked.After+1 < oldest {
 		return system.NoEffect("compacted")
 	}
+	return eventsOf(tx, op, asked)
+}
+
+// eventsOf returns all changes that a watch asks for, even those before the oldest retained revision.
+func eventsOf(tx *transaction, op histories.Op, asked watchRequest) []watchEvent {
+	events := []watchEvent{}
 	for key := range tx.data {
 		if key == string(op.Key) || asked.Prefix != "" && strings.HasPrefix(key, `"`+asked.Prefix) {
 			for _, v := range tx.data.since(key, asked.After+1) {
@@ -121,5 +127,54 @@ func TestCompactionThatDropsLiveValuesIsAlwaysFound(t *testing.T) {
 		if o := s.run(t, dropping); o.Verdict != checker.Invalid {
 			t.Errorf("seed %d: %v", seed, o)
 		}
+	}
+}
+
+// Without progress events, the position of an idle stream falls behind the oldest retained revision.
+// A new stream cannot begin there, whether a client or the system itself has compacted.
+func TestIdleStreamsThatOutliveCompactionsReachTheLastWrites(t *testing.T) {
+	for seed := range uint64(10) {
+		for _, compactsItself := range []bool{false, true} {
+			s := varied("watch", "changes-only")
+			if s.Seed = seed; !compactsItself {
+				s.Variants = append(s.Variants, "compactions")
+			}
+			if o := s.run(t, behaviour{service: keepingStreamsOpen(compactsItself)}); o.Verdict != checker.Valid {
+				t.Errorf("seed %d with %v: %v", seed, s.Variants, o)
+			}
+		}
+	}
+}
+
+// keepingStreamsOpen returns a service whose compactions refuse only new streams, as those of etcd do.
+// If compactsItself is true, each write of the load discards all earlier changes.
+func keepingStreamsOpen(compactsItself bool) service {
+	type stream struct {
+		process histories.Process
+		key     string
+	}
+	positions, oldest := map[stream]int64{}, int64(0)
+	return func(tx *transaction, op histories.Op) any {
+		answer := serveWatches(tx, op)
+		if compactsItself && op.F == "write" && !op.Final {
+			oldest = answer.(int64)
+		}
+		if op.F != "watch" {
+			return answer
+		}
+		asked, id := as[watchRequest](op.Value), stream{op.Process, string(op.Key)}
+		if position, open := positions[id]; open && position == asked.After {
+			answer = eventsOf(tx, op, asked)
+		} else if asked.After+1 < oldest {
+			answer = system.NoEffect("compacted")
+		}
+		delete(positions, id)
+		if events, ok := answer.([]watchEvent); ok {
+			positions[id] = asked.After
+			for _, e := range events {
+				positions[id] = e.Revision
+			}
+		}
+		return answer
 	}
 }
