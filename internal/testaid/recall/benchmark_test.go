@@ -108,6 +108,19 @@ func TestMovedRunKeepsItsSettings(t *testing.T) {
 	}
 }
 
+func TestMovedRunKeepsItsSequenceOnlyWithAllKinds(t *testing.T) {
+	run, err := store.Open("testdata/etcd-14370") // it has power losses, but no maintenance
+	must(t, err)
+	for want, m := range map[string]store.Manifest{
+		"crash-in-recovery": {Sequence: "crash-in-recovery", Nemesis: []string{"power"}},
+		"":                  {Sequence: "crash-in-maintenance", Nemesis: []string{"maintenance", "power"}},
+	} {
+		if keepInjectedKinds(&m, run.History); m.Sequence != want {
+			t.Errorf("the sequence is %q, want %q", m.Sequence, want)
+		}
+	}
+}
+
 func TestWitnessCountsFaultsOfDeletedRuns(t *testing.T) {
 	runs := store.Dir(t.TempDir())
 	older, err := store.Create(runs.Path("older"), store.Manifest{})

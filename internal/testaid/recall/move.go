@@ -73,7 +73,11 @@ func keepInjectedKinds(m *store.Manifest, h histories.History) {
 	for _, in := range h.Intervals() {
 		injected[in.Kind] = true
 	}
-	m.Nemesis = filter(m.Nemesis, func(kind string) bool { return injected[kind] })
+	kept := filter(m.Nemesis, func(kind string) bool { return injected[kind] })
+	if len(kept) < len(m.Nemesis) {
+		m.Sequence = "" // torture refuses a sequence without the kinds that it needs
+	}
+	m.Nemesis = kept
 	if !injected[string(nemesis.Power)] {
 		m.Writeback = "" // torture refuses a model of power losses without one
 	}
