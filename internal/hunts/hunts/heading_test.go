@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/judge/extent"
+	"github.com/torture-harness/torture/run/hunt"
 )
 
 func TestHeading(t *testing.T) {
@@ -34,6 +36,22 @@ func TestHeading(t *testing.T) {
 	for _, shape := range extent.Shapes() {
 		if got := (Settings{}).Heading(Group{Anomaly: "stale-read", Shape: string(shape)}); strings.HasPrefix(got, "stale read") {
 			t.Errorf("package symptom lacks words for the shape %s", shape)
+		}
+	}
+}
+
+func TestHeadingFollowsTheWorkloadOfTheSeed(t *testing.T) {
+	settings := Settings{Seeds: 1, Workload: "jobs", Guarantees: []string{"jobs"}}
+	for workload, want := range map[string]string{"jobs": "acknowledged jobs are lost", "set": "acknowledged writes are lost"} {
+		r, err := Begin(settings, Shard{}, t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := hunt.Seed{Verdict: checker.Invalid, Symptoms: []hunt.Symptom{{Anomaly: "lost", Shape: string(extent.Gaps)}}}
+		s.Manifest.Workload = workload
+		r.Judged(s)
+		if groups := r.Groups(); len(groups) != 1 || settings.Heading(groups[0]) != want {
+			t.Errorf("a seed of %s: want the heading %q for %+v", workload, want, groups)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package hunts
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -43,6 +44,7 @@ type attempt struct {
 	shard    Shard
 	settings Settings
 	fails    func(seed uint64) bool     // nil: all seeds are valid
+	anomaly  string                     // of the seeds that fail; "": lost
 	nemesis  func(seed uint64) []string // nil: no seed has faults
 	state    store.State                // store.Killed: it does not end
 	build    string
@@ -68,7 +70,8 @@ func (a attempt) write(t testing.TB, root string) string {
 			s.Manifest.Nemesis = a.nemesis(s.Seed)
 		}
 		if tally.Valid++; a.fails != nil && a.fails(s.Seed) {
-			s.Verdict, s.Kinds, s.Symptoms = checker.Invalid, []string{"lost"}, []hunt.Symptom{{Anomaly: "lost", Faults: []string{"power"}}}
+			anomaly := cmp.Or(a.anomaly, "lost")
+			s.Verdict, s.Kinds, s.Symptoms = checker.Invalid, []string{anomaly}, []hunt.Symptom{{Anomaly: anomaly, Faults: []string{"power"}}}
 			s.Run = fmt.Sprint("/elsewhere/run-", s.Seed)
 			if tally.Valid--; a.settings.Known.Covers(s) {
 				s.Known, tally.Known = true, tally.Known+1
@@ -134,26 +137,27 @@ func TestMerge(t *testing.T) {
 }
 
 // Each shard has too few seeds to blame a fault, but all shards together have enough.
+// The anomaly is no loss, since the line for a loss names its faults without such evidence.
 func TestMergeSumsTheEvidenceForAFault(t *testing.T) {
 	fails := func(seed uint64) bool { return seed < 6 }
 	for want, hasPower := range map[string]func(uint64) bool{
-		"power": fails,
-		"":      func(seed uint64) bool { return fails(seed) || seed%3 != 0 }, // the valid seeds of two shards have it too
+		"stale-read under power": fails,
+		"stale-read":             func(seed uint64) bool { return fails(seed) || seed%3 != 0 }, // the valid seeds of two shards have it too
 	} {
 		root := t.TempDir()
 		for i := range 3 {
-			path := attempt{shard: Shard{i + 1, 3}, settings: Settings{Seeds: 15, KeepGoing: true}, fails: fails, nemesis: func(seed uint64) []string {
+			path := attempt{shard: Shard{i + 1, 3}, settings: Settings{Seeds: 15, KeepGoing: true}, fails: fails, anomaly: "stale-read", nemesis: func(seed uint64) []string {
 				if hasPower(seed) {
 					return []string{"power"}
 				}
 				return []string{"delay"}
 			}}.write(t, root)
-			if alone, err := Merge([]string{filepath.Dir(path)}, "torture", store.Limits{}); err != nil || len(alone.Groups) != 1 || alone.Groups[0].Under != nil {
+			if alone, err := Merge([]string{filepath.Dir(path)}, "torture", store.Limits{}); err != nil || len(alone.Groups) != 1 || alone.Groups[0].Entry != "stale-read" {
 				t.Errorf("shard %d alone: %v, %v", i+1, alone, err)
 			}
 		}
-		if r, err := Merge([]string{root}, "torture", store.Limits{}); err != nil || len(r.Groups) != 1 || strings.Join(r.Groups[0].Under, ",") != want {
-			t.Errorf("want a find under %q: %v, %v", want, r, err)
+		if r, err := Merge([]string{root}, "torture", store.Limits{}); err != nil || len(r.Groups) != 1 || r.Groups[0].Entry != want {
+			t.Errorf("want the find %q: %v, %v", want, r, err)
 		}
 	}
 }
