@@ -105,6 +105,13 @@ func BenchmarkWorstCases(b *testing.B) {
 	})
 }
 
+// BenchmarkBudget times a search that uses up its default budget.
+func BenchmarkBudget(b *testing.B) {
+	benchRegister(b, "100-clients", "mismatch", checker.Unknown, func() histories.History {
+		return generated(b, synth.Options{Kind: "cas-register", Calls: 2000, Clients: 100, Values: 50})
+	})
+}
+
 // The same calls for this package and for porcupine, which is skipped once it needs 20 s.
 func BenchmarkBesidePorcupine(b *testing.B) {
 	m := Register(RegisterOptions{})
