@@ -30,6 +30,7 @@ func RecordedFaults(m store.Manifest, h histories.History, primary string) (stor
 	if sequence.Recorded(script) {
 		limit = sequenceLength(m, h, script)
 	}
+	delayPinnedCrashes(script, h, histories.Time(limit))
 	m.TimeLimit, m.TimeLimitMax = limit, 0
 	m.Reigns, m.Schedule = reigns(h, primary), true
 	return m, script
