@@ -211,12 +211,18 @@ func (e *evidence) finalReadsUntil(i int) time.Duration {
 func (e *evidence) lastFixedKey() int { return e.Manifest.FirstKey + 4 }
 
 // onlyFixedKeys reports whether the run has a variant that adds keys, but no read of these returned a value.
+// It returns false if no read succeeded at all, since the history then shows nothing about keys.
 func (e *evidence) onlyFixedKeys() bool {
 	if e.Manifest.Workload != "register" || !slices.ContainsFunc(e.Manifest.Variants, func(name string) bool { return variant.Named(name).OwnKeys }) {
 		return false
 	}
+	answered := false
 	for _, op := range e.h.All() {
-		if op.F != "read" || op.Type != histories.OK || op.Value == nil || string(op.Value) == "null" {
+		if op.F != "read" || op.Type != histories.OK {
+			continue
+		}
+		answered = true
+		if op.Value == nil || string(op.Value) == "null" {
 			continue
 		}
 		var key int
@@ -224,7 +230,7 @@ func (e *evidence) onlyFixedKeys() bool {
 			return false
 		}
 	}
-	return true
+	return answered
 }
 
 // buffered are the operations that a client can answer from messages that it has received earlier.

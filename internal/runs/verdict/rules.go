@@ -107,7 +107,8 @@ var rules = []rule{
 	{code: "fixed-keys", effect: note,
 		when: func(e *evidence) bool { return e.RealTime && e.r.Verdict == checker.Invalid && e.onlyFixedKeys() },
 		covers: func(e *evidence, a anomaly, _ bool) bool {
-			return a.Kind == e.r.Anomalies[0].Kind && slices.Equal(a.Ops, e.r.Anomalies[0].Ops)
+			isFirst := a.Kind == e.r.Anomalies[0].Kind && slices.Equal(a.Ops, e.r.Anomalies[0].Ops)
+			return isFirst && kinds.TraitsOf(a.Kind).Crash == kinds.NoCrash // an early crash leaves no time to read new keys
 		},
 		says: func(e *evidence, _ anomaly) string {
 			return fmt.Sprintf("no read of a key beyond k%d returned a value. If the client's writes do not create keys, pass --variants none", e.lastFixedKey())
