@@ -83,7 +83,9 @@ func models(w targets.Workload) []string {
 
 // eachSubject runs test for the workloads of a user's system under their models and variants, and for those of
 // Systems. The sample leaves out the workloads that these share with a user's system. With -short, only set and cas remain.
+// It makes t a parallel test. The subjects still run in turn, and before it returns.
 func eachSubject(t *testing.T, test func(*testing.T, subject)) {
+	t.Parallel()
 	sampled := map[string]bool{} // by description
 	for i, target := range append(targets.Catalogue{anySystem()}, Systems()...) {
 		for _, w := range target.Workloads {
