@@ -3,11 +3,11 @@
 # Executables for containers are static. With one setting for all tasks, each package is
 # compiled once.
 export CGO_ENABLED = 0
+# With fewer garbage collections, the compiler and the linker need about a third less time. Tests and linters gain too.
+test lint: export GOGC = 400
 
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
-# The short tests need little memory, so fewer garbage collections save their time and that of the linker.
-SHORT_ENV = GOGC=400
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 # SKIP_DOCKER_PACKAGES=yes leaves out the packages that containers-docker tests as a whole.
 DOCKER_PACKAGES = ./docker ./docker/images
@@ -29,7 +29,7 @@ run: build ## build, and test raft: in containers if a Docker Engine answers, el
 	./torture run raft
 
 test: ## test all packages, without containers, long searches and most runs in real time
-	$(if $(LONG),,$(SHORT_ENV)) go $(TEST) $(if $(LONG),,-short) $(PACKAGES)
+	go $(TEST) $(if $(LONG),,-short) $(PACKAGES)
 	go -C examples $(TEST) $(if $(LONG),,-short) ./...
 
 test-long: LONG = 1
