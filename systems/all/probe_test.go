@@ -2,6 +2,7 @@ package all
 
 import (
 	"bytes"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -252,7 +253,19 @@ func otherPartsIgnoreTheProbe(t *testing.T, s subject) {
 		if got, want := histories.Encode(o.Parts[1:]), histories.Encode(r.Parts[1:]); !slices.Equal(got, want) {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
+		if got, want := o.claimsOn(o.history), o.claimsOn(without.History()); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: the run claims %q, but %q without the probe's operations", name, got, want)
+		}
 	}
+}
+
+// claimsOn returns the defects that the run of o would claim to have tested for, if its history were h.
+func (o outcome) claimsOn(h histories.History) workload.Claims {
+	m := o.trial.Manifest
+	return workload.Run{
+		Workload: m.Workload, Model: m.Model, Variants: m.Variants, Nodes: o.trial.Nodes, Clients: m.Clients,
+		TimeLimit: m.TimeLimit, History: h, Result: o.Result,
+	}.Claims()
 }
 
 func TestRecoveryProbeIsCheckedUnderWeakIsolation(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/idempotent"
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/workloads/registers"
@@ -24,6 +25,7 @@ const longer = "a longer --time-limit"
 // evidence is a run, prepared for the rules of defects.
 type evidence struct {
 	Run
+	// h is the history before the recovery probe. No final read follows the probe's writes, so they would seem lost.
 	h      histories.History
 	traits Traits
 	faults []fault // in the order of their injection
@@ -52,11 +54,12 @@ type fault struct {
 }
 
 func newEvidence(r Run) *evidence {
-	h := r.History
+	h, _ := catchup.BeforeCanaries(r.History)
 	e := &evidence{Run: r, h: h, traits: Of(r.Target, r.Workload), faults: faultsIn(h), reigns: timeline.ReignsIn(h, r.Leader), violated: map[guarantee]bool{}}
 	e.checkerOf = e.traits.checkerOf
 	succeeded := func(i int) bool {
-		return i >= 0 && i < h.Len() && h.Process(i).Client() && h.Type(max(i, h.Pair(i))) == histories.OK
+		whole := r.History // an anomaly may involve the probe's operations
+		return i >= 0 && i < whole.Len() && whole.Process(i).Client() && whole.Type(max(i, whole.Pair(i))) == histories.OK
 	}
 	e.refuted = slices.ContainsFunc(r.Result.Anomalies, func(a checker.Anomaly) bool { return slices.ContainsFunc(a.Ops, succeeded) })
 	e.cuts = sync.OnceValue(e.findCuts)
