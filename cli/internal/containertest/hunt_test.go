@@ -209,7 +209,7 @@ func (s strangers) examination(t *testing.T) {
 	summary := filepath.Join(t.TempDir(), "summary.md")
 	d, r := s.hunt(t, s.file(t, "stale-lock"), "--steady", "--nemesis", "kill,delay", "--seeds", "1", "--for", "90s", "--workers", "2",
 		"--time-limit", "6s", "--interval", "1s", "--timeout", "300ms", "--recovery", "500ms", "--summary", summary)
-	d.Want(t, clitest.ExitInvalid, `replaying and shrinking the find "unplanned-crash`)
+	d.Want(t, clitest.ExitInvalid, `replaying and shrinking the find "crash: `)
 	e := r.Groups[0].Examination
 	if e == nil || r.Shrunk == nil || e.Run != r.Shrunk.Run || r.Shrunk.State != store.Complete || e.Control.Failed > 0 {
 		t.Fatalf("want a complete shrunk run, and no failure without faults: %s", d)
