@@ -27,7 +27,7 @@ type outcome struct {
 	unknown   bool
 	// A history is vacuous if all its objects are vacuous, or all unwritten, or one is unread.
 	vacuous, unwritten, unread bool
-	// It is also vacuous if a read returned an invented value, and the writes are too many for an excerpt.
+	// It is unknown if a read returned an invented value, and the writes are too many for an excerpt.
 	invented bool
 	writes   int
 
@@ -79,9 +79,9 @@ func (o outcome) verdict() checker.Verdict {
 		}
 	}
 	switch {
-	case o.unknown:
+	case o.unknown || o.invented && o.writes >= spread.Enough:
 		return checker.Unknown
-	case o.vacuous || o.unwritten || o.unread || o.invented && o.writes >= spread.Enough:
+	case o.vacuous || o.unwritten || o.unread:
 		return checker.Vacuous
 	}
 	return checker.Valid
