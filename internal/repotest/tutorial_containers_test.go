@@ -115,7 +115,8 @@ func (r reader) try(command, shown string) error {
 	if cmd.ProcessState.ExitCode() != code {
 		return fmt.Errorf("the command ended with %v: want the exit code %d", err, code)
 	}
-	pattern := regexp.MustCompile(`\d+`).ReplaceAllLiteralString(regexp.QuoteMeta(shown), `\d+`)
+	const number = `\d+(?:,\d{3})*`
+	pattern := regexp.MustCompile(number).ReplaceAllLiteralString(regexp.QuoteMeta(shown), number)
 	if !regexp.MustCompile(strings.ReplaceAll(pattern, "…\n", "(?s:.*)")).Match(out) {
 		return fmt.Errorf("the output differs from the manual, which shows\n%s", shown)
 	}

@@ -2,7 +2,6 @@ package repotest
 
 import (
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -19,9 +18,10 @@ func TestUpgradeManual(t *testing.T) {
 	if len(blocks) == 0 {
 		t.Fatal("the section has no commands")
 	}
-	r, restarts := readerOf(t, "examples/payments", "payments"), regexp.MustCompile(`, \d+ restarts`) // the old cluster may have none
+	r := readerOf(t, "examples/payments", "payments")
 	for _, found := range blocks {
 		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
-		r.expect(command, restarts.ReplaceAllString(shown, "…\n"))
+		// The row lists the longest outages by their start. Timing decides whether an earlier one precedes the manual's.
+		r.expect(command, strings.Replace(shown, "\noutages ", "\noutages …\n", 1))
 	}
 }
