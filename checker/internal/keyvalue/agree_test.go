@@ -100,7 +100,7 @@ func (h hearing) failf(format string, args ...any) {
 }
 
 // expect fails the test unless the verdict says whether the models hold. It may be Vacuous if no
-// read returned the write of another session, or if writes have ceased to arrive.
+// read returned the write of another session, and Unknown if writes have ceased to arrive.
 func (h hearing) expect(holds bool) {
 	h.Helper()
 	switch v := h.result.Verdict; {
@@ -108,7 +108,7 @@ func (h hearing) expect(holds bool) {
 		h.failf("false alarm")
 	case v != checker.Invalid && !holds:
 		h.failf("miss")
-	case v == checker.Unknown, v == checker.Vacuous && communicates(h.calls) && !(strings.Contains(h.result.Why, "only lags") && h.stalls()):
+	case v == checker.Vacuous && communicates(h.calls), v == checker.Unknown && !(strings.Contains(h.result.Why, "only lags") && h.stalls()):
 		h.failf("no verdict")
 	}
 }
