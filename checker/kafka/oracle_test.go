@@ -164,7 +164,7 @@ func (o *oracle) count(kind string, found bool) {
 
 // overtaken reports whether r was never polled, although a later message was.
 func (o *oracle) overtaken(r record) bool {
-	return !o.polled(r) && (o.passed(r) || len(o.successorsInLog(r)) > 0)
+	return !o.polled(r) && (o.passed(r) || len(o.successorsInLog(r)) > 0 || len(o.sentAfterCommit(r)) > 0)
 }
 
 // passed reports whether the offsets show that a polled message follows r.
@@ -185,6 +185,16 @@ func (o *oracle) polledSuccessors(r record) []use {
 // successorsInLog returns the polled successors of r, except those that offsets put in order with r.
 func (o *oracle) successorsInLog(r record) []use {
 	return filter(o.polledSuccessors(r), func(u use) bool { return len(o.offsets(r)) == 0 || len(o.offsets(u.record)) == 0 })
+}
+
+// sentAfterCommit returns the final polls of messages that follow r, although r has no offset. They have
+// the key of r, and their sends began after a poll had proven that the sender of r committed.
+func (o *oracle) sentAfterCommit(r record) []use {
+	proof := o.proof(o.sender(r))
+	return filter(o.uses, func(u use) bool {
+		sender := o.sender(u.record)
+		return len(proof) > 0 && len(o.offsets(r)) == 0 && !u.send && u.by.final && u.by.ok() && u.key == r.key && sender != nil && sender.begin > proof[0].end
+	})
 }
 
 func (o *oracle) judgeMessages() {

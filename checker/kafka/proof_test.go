@@ -109,8 +109,7 @@ func (o *oracle) proveMessages() {
 		case u.send && len(polls) > 0:
 			o.prove("G1a", polls[:1])
 		case u.send && o.lost(u.record) && !o.passed(u.record):
-			successors := o.successorsInLog(u.record)
-			poll := o.polls(func(v use) bool { return v.same(successors[len(successors)-1].record) })[0]
+			poll := o.overtaker(u.record)
 			o.prove("lost-write", []use{u, poll})
 			o.prove("unseen", []use{u, poll})
 		case u.send && o.lost(u.record):

@@ -58,7 +58,9 @@ func (o *oracle) lost(r record) bool {
 // overtaker returns the poll of the furthest message that follows r.
 func (o *oracle) overtaker(r record) use {
 	var furthest record
-	if !o.passed(r) {
+	if !o.passed(r) && len(o.successorsInLog(r)) == 0 {
+		return slices.MaxFunc(o.sentAfterCommit(r), func(u, v use) int { return o.sender(u.record).begin - o.sender(v.record).begin })
+	} else if !o.passed(r) {
 		successors := o.successorsInLog(r)
 		furthest = successors[len(successors)-1].record
 	} else {
