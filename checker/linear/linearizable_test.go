@@ -82,7 +82,7 @@ func randomRegister(r *rand.Rand, n int, unique bool, init string) []histories.O
 
 func TestLinearizableAgreesWithDefinition(t *testing.T) {
 	seen := map[string]int{}
-	checkertest.Sample(t, 12000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 24000, func(t *testing.T, r *rand.Rand) {
 		init := []string{"null", "1"}[r.IntN(2)]
 		ops := randomRegister(r, 1+r.IntN(9), r.IntN(2) == 0, init)
 		if r.IntN(4) == 0 { // failures that say nothing

@@ -134,7 +134,7 @@ func registerKindOf(calls []drawnCall, init string, mismatch Mismatch) (kind str
 
 func TestDenseRegistersAgreeWithDefinition(t *testing.T) {
 	seen := map[string]int{}
-	checkertest.Sample(t, 15000, func(t *testing.T, r *rand.Rand) {
+	checkertest.Sample(t, 60000, func(t *testing.T, r *rand.Rand) {
 		init, mismatch := []string{"null", "0"}[r.IntN(2)], []Mismatch{"", "", "mismatch", AnyError}[r.IntN(4)]
 		calls, ops := denseRegister(r, 3+r.IntN(7), init)
 		h, m := checkertest.History(t, ops), Register(RegisterOptions{Init: checkertest.Raw("%s", init), Mismatch: mismatch})
