@@ -41,3 +41,35 @@ func TestOnlySafetyCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestCycleOfListsThatMayDissolve(t *testing.T) {
+	var ops []histories.Op
+	for process, value := range []string{
+		`[["append",1,1],["append",2,1]]`,
+		`[["append",1,2],["append",2,2]]`,
+		`[["r",1,[1,2]],["r",2,[2,1]]]`,
+	} {
+		op := histories.Op{Process: histories.Process(process), Type: histories.Invoke, F: "txn", Value: []byte(value)}
+		ops = append(ops, op)
+		op.Type = histories.OK
+		ops = append(ops, op)
+	}
+	h, err := histories.Of(ops...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	target := all.Targets()[0]
+	target.Workloads = []targets.Workload{targets.SystemWorkload("list-append")}
+	for model, isCertain := range map[string]bool{"read-uncommitted": false, "strong-read-uncommitted": false, "read-committed": true} {
+		tr, err := run.NewTrial(target, store.Manifest{Model: model}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := tr.Checker().Check(t.Context(), h); r.Verdict != checker.Invalid {
+			t.Errorf("%s: the history is %s", model, r.Verdict)
+		}
+		if v := Violations(t.Context(), tr, h); (len(v) > 0) != isCertain {
+			t.Errorf("%s: the violations are %v", model, v)
+		}
+	}
+}
