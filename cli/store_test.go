@@ -20,9 +20,9 @@ func TestCleanAsks(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "the questions of a terminal")
 	var removed atomic.Int32
-	left := true
+	var isClean atomic.Bool
 	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer := `[]`
+		answer, left := `[]`, !isClean.Load()
 		switch {
 		case r.Method == http.MethodDelete:
 			removed.Add(1)
@@ -63,6 +63,6 @@ func TestCleanAsks(t *testing.T) {
 	if n := removed.Load(); n > 0 {
 		t.Errorf("%d things were removed", n)
 	}
-	left = false
+	isClean.Store(true)
 	do(t, "clean").Want(t, exitValid, "no runs under way, and no leftovers")
 }
