@@ -20,7 +20,9 @@ func Violations(ctx context.Context, tr *run.Trial, h histories.History) []check
 	safety.Ongoing = true
 	r := safety.Check(ctx, h.WithCompleteness(histories.Unfinished))
 	kinds := run.Kinds(r) // without those that only make a run vacuous
-	return slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool { return !slices.Contains(kinds, a.Kind) || mayDissolve(a, tr.Manifest.Model) })
+	return slices.DeleteFunc(r.Anomalies, func(a checker.Anomaly) bool {
+		return !slices.Contains(kinds, a.Kind) || mayDissolve(a, tr.Manifest.Model)
+	})
 }
 
 // mayDissolve reports whether a is a cycle of transactions that the whole history may lack, without being invalid for
