@@ -60,7 +60,8 @@ func (o *oracle) overtaker(r record) use {
 	var furthest record
 	if !o.passed(r) && len(o.successorsInLog(r)) == 0 {
 		return slices.MaxFunc(o.sentAfterCommit(r), func(u, v use) int { return o.sender(u.record).begin - o.sender(v.record).begin })
-	} else if !o.passed(r) {
+	}
+	if !o.passed(r) {
 		successors := o.successorsInLog(r)
 		furthest = successors[len(successors)-1].record
 	} else {
