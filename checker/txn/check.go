@@ -197,6 +197,9 @@ func (c *check) skip(f *checker.Findings) {
 	if c.split {
 		f.Skipped(reason.CyclesOfLists)
 	}
+	if c.goal.prohibited["G0"] && !c.invalid() && c.cases.has(func(kind string) bool { return kind == "incompatible-order" }) {
+		f.Skipped("cycles in the order of reads that contradict the longest read of their list")
+	}
 	if c.untimed && c.goal.prohibited["G0-realtime"] {
 		f.Skipped("real-time order of completions without an invocation (--option instant=true takes the order of the file)")
 	}

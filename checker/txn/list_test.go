@@ -165,3 +165,26 @@ func TestDuplicateElementsAreInOrder(t *testing.T) {
 		t.Errorf("found %v", got)
 	}
 }
+
+// A model that permits contradicting reads must not pass their cycles in silence.
+func TestContradictingReadsAreNotChecked(t *testing.T) {
+	const writes = `0 txn [["append",1,1],["append",2,1]]; 1 txn [["append",1,2],["append",2,2]]; 2 txn [["append",2,3]]; `
+	const longest = `; 4 txn [["r",2,[1,2,3]]]`
+	for _, c := range []struct {
+		model, reads string
+		want         checker.Verdict
+		skips        bool
+	}{
+		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]`, checker.Invalid, false},
+		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Valid, true},
+		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[1,2]]]` + longest, checker.Valid, false},
+		{"read-committed", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Invalid, false},
+		{"item-cut-isolation", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Valid, false}, // it forbids no cycle
+	} {
+		r := ListAppend(Options{Model: c.model}).Check(t.Context(), checkertest.Compactly(t, writes+c.reads))
+		skips := slices.ContainsFunc(r.Unchecked, func(what string) bool { return strings.Contains(what, "contradict the longest read") })
+		if r.Verdict != c.want || skips != c.skips {
+			t.Errorf("%s, %s: %v, and not checked: %q; want %v, and an entry on contradicting reads: %v", c.model, c.reads, r.Verdict, r.Unchecked, c.want, c.skips)
+		}
+	}
+}
