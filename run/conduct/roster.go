@@ -1,12 +1,10 @@
 package conduct
 
 import (
-	"reflect"
-	"regexp"
 	"slices"
 
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/system"
 )
 
 // A roster has the nodes of a run, each with its service.
@@ -19,40 +17,18 @@ type member struct {
 	internal bool   // it gets no requests of clients
 }
 
-// replicaSuffix matches the part of a service's name that only counts the replicas, as in db1, db-2 or db_b.
-var replicaSuffix = regexp.MustCompile(`[-_.]?\d+$|[-_.][a-z]$`)
-
 func newRoster(tr *run.Trial) (all roster) {
-	if tr.System != nil {
-		return rosterOf(tr.System.Nodes)
-	}
-	for _, name := range tr.Nodes {
-		all = append(all, member{name: name})
-	}
-	return all
-}
-
-// rosterOf returns the roster of a real system. A compose file often has a service for each replica. Such services
-// have the same image, and their names differ only in a suffix.
-func rosterOf(nodes []system.Node) (all roster) {
-	stem := func(n system.Node) string { return replicaSuffix.ReplaceAllString(n.Role, "") }
-	for _, n := range nodes {
-		m := member{name: n.Name, role: n.Role, service: n.Role, internal: n.Internal}
-		isReplica := func(o system.Node) bool { return o.Role != n.Role && stem(o) == stem(n) && sameImage(o.Image, n.Image) }
-		if stem(n) != "" && slices.ContainsFunc(nodes, isReplica) {
-			m.service = stem(n)
+	if tr.System == nil {
+		for _, name := range tr.Nodes {
+			all = append(all, member{name: name})
 		}
-		all = append(all, m)
+		return all
+	}
+	services := realsystem.Services(tr.System.Nodes)
+	for i, n := range tr.System.Nodes {
+		all = append(all, member{name: n.Name, role: n.Role, service: services[i], internal: n.Internal})
 	}
 	return all
-}
-
-// sameImage reports whether two nodes may have the same image. One that is built has a name for each service.
-func sameImage(a, b system.Image) bool {
-	if a.Build != nil && b.Build != nil {
-		return a.Build.Context == b.Build.Context && a.Build.Dockerfile == b.Build.Dockerfile
-	}
-	return a.Ref == b.Ref && reflect.DeepEqual(a.Recipe, b.Recipe)
 }
 
 // member returns the node with that name, or the zero member.
