@@ -47,6 +47,10 @@ func newGoal(o Options) (goal, error) {
 		}
 		maps.Copy(g.prohibited, g.excludes[model])
 	}
+	// Every model presupposes that reads return written values, also one that does not imply read-uncommitted.
+	if len(asked) > 0 && g.extends() {
+		g.prohibited["garbage-read"] = true
+	}
 	return g, nil
 }
 

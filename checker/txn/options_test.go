@@ -193,3 +193,16 @@ func TestMalformedFields(t *testing.T) {
 		t.Errorf("%v %s", r.Verdict, r.Why)
 	}
 }
+
+func TestEveryModelForbidsInventedValues(t *testing.T) {
+	lists := checkertest.Compactly(t, `0 txn [["append",1,1]]; 1 txn [["r",1,[1,7]]]`)
+	registers := checkertest.Compactly(t, `0 txn [["w",1,1]]; 1 txn [["r",1,7]]`)
+	for _, model := range Models() {
+		o := Options{Model: model}
+		for _, r := range []checker.Result{ListAppend(o).Check(t.Context(), lists), RWRegister(o).Check(t.Context(), registers)} {
+			if kinds := checkertest.Kinds(r); !slices.Contains(kinds, "garbage-read") {
+				t.Errorf("%s under %s: %v with %q, want garbage-read", r.Checker, model, r.Verdict, kinds)
+			}
+		}
+	}
+}
