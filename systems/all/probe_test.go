@@ -2,6 +2,8 @@ package all
 
 import (
 	"bytes"
+	"errors"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -13,6 +15,7 @@ import (
 	checkers "github.com/torture-harness/torture/checker/all"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/probe"
@@ -75,21 +78,22 @@ func (o outcome) failsInProbe() bool {
 		slices.Max(o.Anomalies[0].Ops) >= catchup.FirstCanary(o.history)
 }
 
-// ofFile returns the result of torture check for the history file of o, under the workload's default guarantee.
+// ofFile returns the result of torture check for the history file of o, in the directory of a complete run.
 func (o outcome) ofFile(t *testing.T) checker.Result {
-	files, options := workload.Of("", o.trial.Workload.Name).Files, filecheck.Options{Order: filecheck.OrderBoth}
-	if words := strings.Fields(files.Checker); len(words) > 0 {
-		options.Checker, options.Options = words[0], words[1:]
-	}
-	if files.Model != "" {
-		options.Options = append(options.Options, "model="+files.Model)
-	}
 	var file bytes.Buffer
 	for i := range o.history.Len() {
 		file.Write(append(histories.AppendJSON(nil, o.history.WithCompleteness(histories.Complete).Marked(i)), '\n'))
 	}
+	dir := store.Dir(t.TempDir())
+	if err := errors.Join(
+		dir.Save(store.ManifestName, o.trial.Manifest),
+		dir.SaveFile(store.HistoryName, file.Bytes()),
+		dir.Save(store.ResultName, map[string]any{"state": store.Complete}),
+	); err != nil {
+		t.Fatal(err)
+	}
 	judge := filecheck.Judge{Checkers: checkers.Checkers(), Store: t.TempDir(), Warn: t.Logf}
-	checked, err := judge.Check(t.Context(), "-", &file, options)
+	checked, err := judge.Check(t.Context(), filepath.Join(string(dir), store.HistoryName), nil, filecheck.Options{Order: filecheck.OrderBoth})
 	if err != nil {
 		t.Fatal(err)
 	}
