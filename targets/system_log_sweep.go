@@ -22,19 +22,20 @@ func sweepRound(p Params, write string, load logLoad, past rounds.Past) gen.Gene
 	}
 	keys := slices.Sorted(maps.Keys(s.ends))
 	var sends []gen.Generator
-	send := func(node string, key int) {
-		step := []any{"send", key, fmt.Sprint("final", load.completions+len(finals), node)}
+	message := fmt.Sprint("final", load.completions+len(finals))
+	send := func(node string, key int, message string) {
+		step := []any{"send", key, message}
 		sends = append(sends, gen.Of(gen.Op{F: write, Node: node, Value: histories.Encode([][]any{step})}))
 	}
 	for _, key := range keys {
 		if !s.closed[key] {
-			send("", key)
+			send(s.nextSender(key), key, message)
 		}
 	}
 	// A node that has missed its only final send would count as unrecovered, so it is asked again.
 	for _, node := range s.nodes {
 		if answered, asked := s.answeredSend[node]; asked && !answered {
-			send(node, keys[0])
+			send(node, keys[0], message+node)
 		}
 	}
 	all := []gen.Generator{gen.Seq(sends...)}
@@ -77,6 +78,7 @@ type sweep struct {
 	nodes        []string          // those that have answered a final poll
 	next         map[nodeKey]int64 // the next offset to poll
 	refuses      map[nodeKey]bool  // the latest poll was refused
+	missedSend   map[nodeKey]bool  // a final send was not acknowledged
 	answeredSend map[string]bool   // by node that got a final send: it has answered one
 	advanced     histories.Time    // time of the latest progress
 }
@@ -118,7 +120,10 @@ func (l logLoad) after(events []gen.Op) logLoad {
 
 // sweepIn returns the progress of the final operations, given their completions.
 func sweepIn(load logLoad, finals []gen.Op) sweep {
-	s := sweep{ends: map[int]int64{}, closed: map[int]bool{}, next: map[nodeKey]int64{}, refuses: map[nodeKey]bool{}, answeredSend: map[string]bool{}}
+	s := sweep{
+		ends: map[int]int64{}, closed: map[int]bool{}, next: map[nodeKey]int64{},
+		refuses: map[nodeKey]bool{}, missedSend: map[nodeKey]bool{}, answeredSend: map[string]bool{},
+	}
 	maps.Copy(s.ends, load.ends)
 	sending := false // the final sends have begun
 	inDoubt := maps.Clone(load.inDoubt)
@@ -138,6 +143,8 @@ func sweepIn(load logLoad, finals []gen.Op) sweep {
 				s.ends[step.key], s.closed[step.key], s.advanced = last, true, op.Time
 			case step.f == "send" && some:
 				s.ends[step.key], s.advanced = max(s.ends[step.key], last), op.Time
+			case step.f == "send":
+				s.missedSend[at] = true
 			case step.f == "poll":
 				if s.refuses[at] = refused(op); answered && !slices.Contains(s.nodes, op.Node) {
 					s.nodes = append(s.nodes, op.Node)
@@ -162,6 +169,16 @@ func (s sweep) reopen(poll logStep, inDoubt map[string][]logStep) {
 			}
 		}
 	})
+}
+
+// nextSender returns the node for the final send of a key, or "" for any. After a failure, it is a node that has not
+// been tried, if there is one. Only the key's leader may accept the send, and random attempts could miss it for long.
+func (s sweep) nextSender(key int) string {
+	missed := func(node string) bool { return s.missedSend[nodeKey{node, key}] }
+	if untried := slices.DeleteFunc(slices.Clone(s.nodes), missed); len(untried) > 0 && len(untried) < len(s.nodes) {
+		return untried[0]
+	}
+	return ""
 }
 
 // pending reports whether a node has yet to poll a key to its end. A node that refuses the key is
