@@ -71,6 +71,7 @@ type loadRequest struct {
 	f, node string
 	event   histories.Type
 	number  bool // the invocation's value is a number
+	reads   bool // the invocation only reads; transactions that write have the same name
 }
 
 func loadRequestOf(ev gen.Op) loadRequest {
@@ -78,7 +79,7 @@ func loadRequestOf(ev gen.Op) loadRequest {
 		return loadRequest{f: ev.F, event: ev.Type}
 	}
 	_, number := jsontext.Integer(ev.Value)
-	return loadRequest{ev.F, ev.Node, ev.Type, number}
+	return loadRequest{ev.F, ev.Node, ev.Type, number, gen.ReadOnly(ev)}
 }
 
 // generator is the Workload.LastWrites of l.

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/systems/postgres"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -216,6 +217,16 @@ func TestEachNodeThatAcceptsWritesGetsSomeWithinTwoSeconds(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The reads of an early recovery go to every node, and are transactions like the writes.
+func TestNodeThatOnlyReadsGetsNoTransactionThatWrites(t *testing.T) {
+	target := postgres.Target
+	target.SendsLastWrites = true
+	o := subjectOf(target, "list-append", "", 1).withDefaultRecovery().run(t, behaviour{})
+	if nodes, _ := o.testRequests(); o.Verdict != checker.Valid || !slices.Equal(nodes, []string{"n1"}) {
+		t.Errorf("%v, with test requests at %v; want only the primary n1", o, nodes)
+	}
 }
 
 func TestWritesThatANodeFailsAreNotListedAsChecked(t *testing.T) {
