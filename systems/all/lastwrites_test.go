@@ -33,7 +33,7 @@ var lateDefects = []struct {
 	{"drops all writes", losing(afterLoad, everywhere), false, nil},
 	{"one node drops its writes", losing(afterLoad, func(from, _ string) bool { return from == "n3" }), true, nil},
 	{"one node stops sending", losing(afterLoad, fromN3), true, nil},
-	{"stops replicating", losing(afterLoad, toOthers), true, map[string]string{"queue": "each node still delivers its own elements"}},
+	{"stops replicating", losing(afterLoad, toOthers), true, nil},
 	{"one follower freezes", losing(afterLoad, toN3).withPrimary(), true, withoutLocalReads},
 }
 
@@ -43,10 +43,35 @@ func TestDefectThatBeginsAfterTheLoadIsNeitherValidNorVacuous(t *testing.T) {
 			if defect.exempt[s.Workload] != "" || defect.ofReplication && s.usesOnlyPrimary() {
 				continue
 			}
-			if o := s.run(t, defect.behaviour); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
+			o := s.run(t, defect.behaviour)
+			if o.Verdict == checker.Valid && !o.deliversAllElements() || o.Verdict == checker.Vacuous {
 				t.Errorf("%s: %v", defect.name, o)
 			}
 		}
+	})
+}
+
+// deliversAllElements reports whether o is a run of a queue in which each node has acknowledged test requests, and each
+// element from before the recovery probe has come out as often as the model allows. A node that has stopped
+// replicating may still deliver its own elements, and the queue then keeps its guarantee.
+func (o outcome) deliversAllElements() bool {
+	if nodes, _ := o.testRequests(); o.trial.Workload.Name != "queue" || len(nodes) < len(o.trial.Nodes) {
+		return false
+	}
+	h, probeBegins := o.history, catchup.FirstCanary(o.history)
+	var acknowledged []string
+	deliveries := map[string]int{}
+	for c := range h.Spans() {
+		switch {
+		case c.Outcome != histories.OK || c.Begin >= probeBegins:
+		case h.F(c.Begin) == "enqueue":
+			acknowledged = append(acknowledged, string(h.Value(c.Begin)))
+		default:
+			deliveries[string(h.Value(c.End))]++
+		}
+	}
+	return !slices.ContainsFunc(acknowledged, func(element string) bool {
+		return deliveries[element] == 0 || deliveries[element] > 1 && o.trial.Manifest.Model != "at-least-once"
 	})
 }
 
