@@ -69,7 +69,7 @@ type Env struct {
 }
 
 func newCampaign(env Env, s spec.Spec, tr *run.Trial, note string) *Campaign {
-	warnOfAbsentServices(env, tr)
+	warnOfAbsentServices(env, s, tr)
 	return &Campaign{Spec: s, Trial: tr, Note: note, given: s, program: env.Conductor.Program, warn: env.Warn, settings: hunts.Settings{
 		Command: s.Identity(), First: s.Search.First, Seeds: s.Search.Seeds, KeepGoing: s.Search.KeepGoing,
 		Known: env.Known, Class: env.Class, Guarantees: jobfiles.Guarantees(tr), Workload: tr.Manifest.Workload,
