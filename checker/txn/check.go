@@ -187,7 +187,7 @@ func (c *check) looksAt(lists bool) string {
 	return what + " of transactions on registers"
 }
 
-// skip lists what the checker did not judge. It sets c.doubt if that includes a phenomenon of the
+// skip lists what the checker did not judge. It sets c.doubt if no rule looks for a phenomenon of the
 // goal's models.
 func (c *check) skip(f *checker.Findings) {
 	untested := c.untested()

@@ -48,6 +48,7 @@ func newGoal(o Options) (goal, error) {
 		maps.Copy(g.prohibited, g.excludes[model])
 	}
 	// Every model presupposes that reads return written values, also one that does not imply read-uncommitted.
+	// The lattice lacks this rule, so that Result.Not names read-uncommitted alone, which callers may compare.
 	if len(asked) > 0 && g.extends() {
 		g.prohibited["garbage-read"] = true
 	}
