@@ -53,9 +53,10 @@ func TestDefectThatBeginsAfterTheLoadIsNeitherValidNorVacuous(t *testing.T) {
 
 // deliversAllElements reports whether o is a run of a queue in which each node has acknowledged test requests, and each
 // element from before the recovery probe has come out as often as the model allows. A node that has stopped
-// replicating may still deliver its own elements, and the queue then keeps its guarantee.
+// replicating may still deliver its own elements, and the queue then keeps its guarantee. Counts say nothing about the
+// order, so the result is false under fifo.
 func (o outcome) deliversAllElements() bool {
-	if nodes, _ := o.testRequests(); o.trial.Workload.Name != "queue" || len(nodes) < len(o.trial.Nodes) {
+	if nodes, _ := o.testRequests(); o.trial.Workload.Name != "queue" || o.trial.Manifest.Model == "fifo" || len(nodes) < len(o.trial.Nodes) {
 		return false
 	}
 	h, probeBegins := o.history, catchup.FirstCanary(o.history)
