@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/base/proc"
 )
 
-// asClient is the argument that makes the test's program the client of BenchmarkLongRun.
+// asClient is the argument that makes the test's program the client of the benchmarks in this file.
 const asClient = "client"
 
 func TestMain(m *testing.M) {
@@ -123,4 +124,42 @@ func awaitHistory(ctx context.Context, runs string, events int) (path string) {
 	}
 	_ = file.Close()
 	return path
+}
+
+// BenchmarkSoak compares the peak memory of a soak in its second minute with that in its twentieth.
+// The flag -scale shortens the minutes, and with them the rounds.
+func BenchmarkSoak(b *testing.B) {
+	const minutes, ratioMax = 20, 1.5
+	minute := time.Duration(scaled(int(time.Minute.Milliseconds()))) * time.Millisecond
+	torture := build(b)
+	self, err := os.Executable()
+	if err != nil {
+		b.Fatal(err)
+	}
+	var out bytes.Buffer
+	soak := proc.Torture(b.Context(), torture, "hunt", "--at", "localhost:1", "--client", self+" "+asClient, "--clients", "1",
+		"--workload", "register", "--rate", "100", "--time-limit", (minute / 3).String(), "--for", (minutes * minute).String(), "--store", b.TempDir())
+	soak.Stdout, soak.Stderr = &out, &out
+	if err := soak.Start(); err != nil {
+		b.Fatal(err)
+	}
+	var peaks []float64 // in MB, for each minute
+	for range minutes {
+		peak := watchMemory(torture)
+		time.Sleep(minute)
+		peaks = append(peaks, float64(peak())*1024/1e6)
+	}
+	if err := soak.Wait(); err != nil {
+		b.Fatalf("%v: %v\n%.2000s", soak, err, &out)
+	}
+	early, late := peaks[1], peaks[minutes-1]
+	if early == 0 || late == 0 {
+		b.Fatalf("%v: no memory was measured; that needs the /proc of Linux", soak)
+	}
+	b.ReportMetric(early, "minute-2-MB")
+	b.ReportMetric(late, "minute-20-MB")
+	b.ReportMetric(slices.Max(peaks), "peak-MB")
+	if late > ratioMax*early {
+		b.Errorf("the memory has grown: the peaks of the minutes are %.0f MB", peaks)
+	}
 }

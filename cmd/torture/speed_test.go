@@ -19,7 +19,7 @@ import (
 // The benchmarks of this file time the whole command torture check, as a process, on files
 // from torture gen:
 //
-//	go test ./cmd/torture -run '^$' -bench . -benchtime 1x -timeout 0
+//	go test ./cmd/torture -run '^$' -bench . -skip 'LongRun|Soak' -benchtime 1x -timeout 0
 //
 // Each reports the median time of several runs as ns/op, and the median of their peaks of
 // anonymous memory. A benchmark fails on a wrong exit code, but never on a time.
