@@ -16,7 +16,9 @@ var replicaSuffix = regexp.MustCompile(`[-_.]?\d+$|[-_.][a-z]$`)
 func Services(nodes []system.Node) (services []string) {
 	stem := func(n system.Node) string { return replicaSuffix.ReplaceAllString(n.Role, "") }
 	for _, n := range nodes {
-		isReplica := func(o system.Node) bool { return o.Role != n.Role && stem(o) == stem(n) && sameSource(o.Image, n.Image) }
+		isReplica := func(o system.Node) bool {
+			return o.Role != n.Role && stem(o) == stem(n) && sameSource(o.Image, n.Image)
+		}
 		service := n.Role
 		if stem(n) != "" && slices.ContainsFunc(nodes, isReplica) {
 			service = stem(n)
