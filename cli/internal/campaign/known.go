@@ -6,16 +6,15 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/judge/extent"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
 )
 
 // warnOfAbsentServices warns of each entry of --known whose service no find of tr can have. Such an entry is no error,
-// since one file may serve several systems. A hunt that draws settings gets no warning, since these may change its services.
+// since one file may serve several systems.
 func warnOfAbsentServices(env Env, s spec.Spec, tr *run.Trial) {
-	if len(s.Declared().Open) > 0 {
-		return
-	}
+	drawsSettings := len(s.Declared().Open) > 0 && !s.Search.Steady
 	var services []string
 	if tr.System != nil {
 		services = slices.Compact(slices.Sorted(slices.Values(realsystem.Services(tr.System.Nodes))))
@@ -24,6 +23,9 @@ func warnOfAbsentServices(env Env, s spec.Spec, tr *run.Trial) {
 		const note = "note: the line %q of --known matches no find of this system, %s. If the line is meant for this system, %s"
 		switch {
 		case e.Service == "":
+		case slices.Contains(extent.Shapes(), extent.Shape(e.Shape)):
+			env.Warn(fmt.Sprintf("note: the line %q of --known matches no find, since a find with a pattern of missing writes names no service. Remove its service", e))
+		case drawsSettings: // other settings may give the system other services
 		case len(services) < 2:
 			env.Warn(fmt.Sprintf(note, e, "whose finds name no service", "remove its service"))
 		case !slices.Contains(services, e.Service):
