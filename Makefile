@@ -4,19 +4,23 @@
 # compiled once.
 export CGO_ENABLED = 0
 # With fewer garbage collections, the compiler and the linker need about a third less time. Tests and linters gain too.
-test lint: export GOGC = 400
+test test-simulations lint: export GOGC = 400
 
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 # SKIP_DOCKER_PACKAGES=yes leaves out the packages that containers-docker tests as a whole.
 DOCKER_PACKAGES = ./docker ./docker/images
-PACKAGES = $(if $(filter yes,$(SKIP_DOCKER_PACKAGES)),$(filter-out $(shell go list $(DOCKER_PACKAGES)),$(shell go list ./...)),./...)
+# The long tests of these packages compute for minutes, and a busy machine only delays them.
+# SKIP_SIMULATIONS=yes leaves them to test-simulations.
+SIMULATIONS = ./systems/all ./run/explore ./targets/all ./nemesis
+SKIPPED = $(strip $(if $(filter yes,$(SKIP_DOCKER_PACKAGES)),$(DOCKER_PACKAGES)) $(if $(filter yes,$(SKIP_SIMULATIONS)),$(SIMULATIONS)))
+PACKAGES = $(if $(SKIPPED),$(filter-out $(shell go list $(SKIPPED)),$(shell go list ./...)),./...)
 # The whole runs in containers that .ci/run performs: a built-in target, each family of faults, and a find.
 DAILY_RUNS = TestContainers$$|TestContainerVault$$|TestContainerUpgrade/compatible|TestContainerStranger/^no-sync$$
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
-.PHONY: help build run test test-long quick lint lint-python lint-page selftest containers containers-docker containers-daily containers-nightly platforms compare recall release release-check
+.PHONY: help build run test test-long test-simulations quick lint lint-python lint-page selftest containers containers-docker containers-daily containers-nightly platforms compare recall release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -34,6 +38,9 @@ test: ## test all packages, without containers, long searches and most runs in r
 
 test-long: LONG = 1
 test-long: test ## all tests that need no containers
+
+test-simulations:
+	go $(TEST) -timeout 30m $(SIMULATIONS)
 
 quick: ## test the packages that uncommitted changes affect; SINCE=main includes the commits after main
 	@for dir in . examples; do \
@@ -66,7 +73,7 @@ lint-page:
 	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix --config report/ui/.eslintrc.json report/ui internal/results/tracker
 
 selftest: ## find every planted bug but the rare ones, by simulating and by exploring; WORKERS=1 leaves processors free
-	go run ./cmd/torture $(SELFTEST) --within 300
+	GOGC=400 go run ./cmd/torture $(SELFTEST) --within 300
 	go run ./cmd/torture $(SELFTEST) --explore --for 10m
 	go -C examples run ./counter $(SELFTEST)
 	go -C examples run ./counter $(SELFTEST) --explore --for 10m
