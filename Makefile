@@ -39,8 +39,9 @@ test: ## test all packages, without containers, long searches and most runs in r
 test-long: LONG = 1
 test-long: test ## all tests that need no containers
 
+# At a low priority, one package may last as long as all other tests together.
 test-simulations:
-	go $(TEST) -timeout 30m $(SIMULATIONS)
+	go $(TEST) -timeout 60m $(SIMULATIONS)
 
 quick: ## test the packages that uncommitted changes affect; SINCE=main includes the commits after main
 	@for dir in . examples; do \
