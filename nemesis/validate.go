@@ -18,10 +18,12 @@ import (
 // checkParams returns an error if params, a JSON object, has a parameter that faults
 // of kind k do not have.
 func (k Kind) checkParams(params []byte) error {
+	if faultkind.Of(k).UserCommand { // no Fault may hold such a command
+		_, err := ParseKind(string(k))
+		return err
+	}
 	var given map[string]json.RawMessage
-	if _, err := ParseKind(string(k)); faultkind.Of(k).UserCommand {
-		return err // no Fault may hold such a command
-	} else if err != nil || json.Unmarshal(params, &given) != nil {
+	if _, known := table[k]; !known || json.Unmarshal(params, &given) != nil {
 		return nil // another error says what is wrong
 	}
 	delete(given, "trigger") // every kind can have one
