@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/mod/modfile"
+
 	"github.com/torture-harness/torture/internal/testaid/browser"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
@@ -52,6 +54,12 @@ func TestTutorial(t *testing.T) {
 			r.commands(shorter.Replace(strings.Join(stepsOf(code), "\n")) + "\n# 2 seeds:")
 		}
 	}
+	tested := requiredVersions(t, "go.mod")
+	for path, version := range requiredVersions(t, filepath.Join(r.dir, "go.mod")) {
+		if _, ours := fromRoot(path); !ours && version != tested[path] {
+			t.Errorf("the reader gets %s %s, but go.mod has %q. See requirements_test.go", path, version, tested[path])
+		}
+	}
 	pages, _ := filepath.Glob(filepath.Join(r.dir, "runs/*-shrunk/report.html"))
 	if len(pages) != 1 || !regexp.MustCompile(`partition-\d+ drops added from`).MatchString(text(t, pages[0])) {
 		t.Fatalf("want one page in which a partition drops the message: %v", pages)
@@ -59,6 +67,20 @@ func TestTutorial(t *testing.T) {
 	if *picture {
 		r.draw("messages.png", pages[0], "html", "#evidence")
 	}
+}
+
+// requiredVersions returns the version of each module that a go.mod file requires, by the module's path.
+func requiredVersions(t *testing.T, file string) map[string]string {
+	t.Helper()
+	parsed, err := modfile.Parse(file, []byte(text(t, file)), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	versions := map[string]string{}
+	for _, required := range parsed.Require {
+		versions[required.Mod.Path] = required.Mod.Version
+	}
+	return versions
 }
 
 // TestTutorialOfPrograms applies the diff of docs/manual/programs.md, and runs its commands and that of the README.
