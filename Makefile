@@ -4,7 +4,7 @@
 # compiled once.
 export CGO_ENABLED = 0
 # With fewer garbage collections, the compiler and the linker need about a third less time. Tests and linters gain too.
-test test-simulations lint: export GOGC = 400
+test test-simulations lint selftest-simulated: export GOGC = 400
 
 # The analyses that go test would run are part of lint.
 TEST = test -vet=off
@@ -20,7 +20,7 @@ PACKAGES = $(if $(SKIPPED),$(filter-out $(shell go list $(SKIPPED)),$(shell go l
 DAILY_RUNS = TestContainers$$|TestContainerVault$$|TestContainerUpgrade/compatible|TestContainerStranger/^no-sync$$
 SELFTEST = selftest $(if $(WORKERS),--workers $(WORKERS))
 
-.PHONY: help build run test test-long test-simulations quick lint lint-python lint-page selftest containers containers-docker containers-daily containers-nightly platforms compare recall release release-check
+.PHONY: help build run test test-long test-simulations quick lint lint-python lint-page selftest selftest-simulated selftest-explored containers containers-docker containers-daily containers-nightly platforms compare recall release release-check
 .NOTPARALLEL:
 
 help: ## list these tasks
@@ -73,10 +73,14 @@ lint-page:
 	$(or $(wildcard /usr/bin/tsc),tsc) --project report/ui
 	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix --config report/ui/.eslintrc.json report/ui internal/results/tracker
 
-selftest: ## find every planted bug but the rare ones, by simulating and by exploring; WORKERS=1 leaves processors free
-	GOGC=400 go run ./cmd/torture $(SELFTEST) --within 300
-	go run ./cmd/torture $(SELFTEST) --explore --for 10m
+selftest: selftest-simulated selftest-explored ## find every planted bug but the rare ones, by simulating and by exploring; WORKERS=1 leaves processors free
+
+selftest-simulated:
+	go run ./cmd/torture $(SELFTEST) --within 300
 	go -C examples run ./counter $(SELFTEST)
+
+selftest-explored:
+	go run ./cmd/torture $(SELFTEST) --explore --for 10m
 	go -C examples run ./counter $(SELFTEST) --explore --for 10m
 
 containers: containers-docker containers-daily containers-nightly ## the tests that need a Docker Engine
