@@ -119,7 +119,7 @@ See also:
 				}
 				for _, flag := range []string{"option", "independent", "unquote", "compact", "order"} {
 					if cmd.Flags().Changed(flag) {
-						a.warn("warning: --%s is dropped, since the target defines how a run's directory is judged. Pass the run's history.jsonl instead", flag)
+						return fmt.Errorf("--%s: the target defines how a run's directory is judged. Pass the run's history.jsonl instead of the directory", flag)
 					}
 				}
 				if len(renames) > 0 {
