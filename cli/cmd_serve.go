@@ -25,8 +25,8 @@ func newServeCommand(a *app) *cobra.Command {
 		Long: `Serve shows the runs and the hunts in the folder of --store, until you interrupt it. It has filters,
 the finds of each hunt, and each run's report and files.
 
-It listens only on 127.0.0.1, serves nothing outside the store, and changes nothing. Other users of
-this machine can read the store through it, except the secrets of a real system.` + seeAlso("list", "run-files"),
+It listens only on 127.0.0.1, serves nothing outside the store, and changes nothing. On Linux, it
+answers only to you and to root. Elsewhere, other users of the machine can read the masked files.` + seeAlso("list", "run-files"),
 		Example: examples(a.sample(), "serve", "serve --store nightly --port 8080"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -53,12 +53,12 @@ this machine can read the store through it, except the secrets of a real system.
 func (a *app) serve(ctx context.Context, l net.Listener) error {
 	ctx, stop := a.process.NotifyContext(ctx)
 	defer stop()
-	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: &site.Server{
+	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: site.OwnerOnly(&site.Server{
 		Store: a.store, Limits: a.limits, Verdicts: strings.Split(verdictWords, ", "), Verdict: verdictText,
 		Choose: func(runs []store.Summary, f site.Filter) ([]store.Summary, error) {
 			return (&selection{target: f.Target, verdict: f.Verdict, since: f.Since}).choose(runs, time.Now())
 		},
-	}}
+	})}
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	if address := "http://" + l.Addr().String() + "/"; a.json {
 		printJSON(a.stdout, map[string]string{"address": address})
