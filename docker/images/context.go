@@ -10,10 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
 
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -21,14 +23,11 @@ import (
 // outside of the context.
 const packedDockerfile = ".torture.dockerfile"
 
-// packContext writes the local context of b as a tar archive, without the files that .dockerignore lists.
-func packContext(w io.Writer, b system.Build) error {
-	dockerfile, lists := []byte(b.Inline), []string{filepath.Join(b.Context, ".dockerignore")}
+// walkContext calls visit for each file and folder in the local context of b that .dockerignore does not list.
+// name is relative to the context.
+func walkContext(b system.Build, visit func(file, name string, entry fs.DirEntry) error) error {
+	lists := []string{filepath.Join(b.Context, ".dockerignore")}
 	if b.Inline == "" {
-		var err error
-		if dockerfile, err = os.ReadFile(dockerfilePath(b)); err != nil {
-			return fmt.Errorf("read the Dockerfile: %w", err)
-		}
 		lists = append([]string{dockerfilePath(b) + ".dockerignore"}, lists...)
 	}
 	ignored, err := readIgnored(lists)
@@ -39,8 +38,7 @@ func packContext(w io.Writer, b system.Build) error {
 	if err != nil {
 		return err
 	}
-	archive := tar.NewWriter(w)
-	if err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, walkErr error) error {
+	return filepath.WalkDir(root, func(file string, entry fs.DirEntry, walkErr error) error {
 		name, _ := filepath.Rel(root, file)
 		if name == "." || name == ".dockerignore" {
 			return walkErr
@@ -55,8 +53,50 @@ func packContext(w io.Writer, b system.Build) error {
 		case walkErr != nil:
 			return walkErr
 		}
-		return packFile(archive, file, name, entry)
-	}); err != nil {
+		return visit(file, name, entry)
+	})
+}
+
+// changedSince returns the Dockerfile of b or a file of its context that was modified after t, or "". Stored runs do
+// not count, since torture often writes them into the context. A context that cannot be read has no changed file.
+func changedSince(b system.Build, t time.Time) (changed string) {
+	isNewer := func(file string) bool {
+		info, err := os.Lstat(file)
+		return err == nil && info.Mode().IsRegular() && info.ModTime().After(t)
+	}
+	if isNewer(dockerfilePath(b)) {
+		return dockerfilePath(b)
+	}
+	_ = walkContext(b, func(file, _ string, entry fs.DirEntry) error {
+		switch {
+		case entry.IsDir() && (entry.Name() == store.HuntsName || isRun(file)):
+			return fs.SkipDir
+		case isNewer(file):
+			changed = file
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return changed
+}
+
+func isRun(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, store.ManifestName))
+	return err == nil
+}
+
+// packContext writes the local context of b as a tar archive, without the files that .dockerignore lists.
+func packContext(w io.Writer, b system.Build) (err error) {
+	dockerfile := []byte(b.Inline)
+	if b.Inline == "" {
+		dockerfile, err = os.ReadFile(dockerfilePath(b))
+		if err != nil {
+			return fmt.Errorf("read the Dockerfile: %w", err)
+		}
+	}
+	archive := tar.NewWriter(w)
+	err = walkContext(b, func(file, name string, entry fs.DirEntry) error { return packFile(archive, file, name, entry) })
+	if err != nil {
 		return fmt.Errorf("pack the context: %w. List what the build does not need in .dockerignore", err)
 	}
 	// The engine deletes these two files from the context, since the second lists them.

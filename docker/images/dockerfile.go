@@ -3,6 +3,7 @@ package images
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	buildapi "github.com/docker/docker/api/types/build"
+	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/client"
 
 	"github.com/torture-harness/torture/internal/base/proc"
@@ -39,17 +41,26 @@ func validateBuild(want system.Image) error {
 }
 
 // obtainBuilt returns the ID of the image for want.Build. The user's own image of that name is used as it
-// is, since it may have been built with other arguments. One that torture has built is built again.
+// is, since it may have been built with other arguments. If its sources have changed since, they are built under another name,
+// so that the run tests the present code. An image that torture has built is built again.
 func obtainBuilt(ctx context.Context, cli *client.Client, want system.Image, say func(string)) (string, error) {
 	found, err := inspect(ctx, cli, want.Ref)
 	if err != nil {
 		return "", err
 	}
 	builtByTorture := found.Config != nil && found.Config.Labels[dockerfileLabel] == want.Ref
-	switch {
-	case found.ID != "" && !builtByTorture:
-		say(fmt.Sprintf("using your image %s as it is. Run docker compose build after each change, or remove the image to let torture build it", want.Ref))
+	switch builtByUser := found.ID != "" && !builtByTorture; {
+	case builtByUser && want.Build.Prebuilt:
+		say(fmt.Sprintf("using your image %s as it is, since torture cannot build it. Run docker compose build after each change", want.Ref))
 		return found.ID, nil
+	case builtByUser:
+		changed := changedSince(*want.Build, lastBuilt(found))
+		if changed == "" {
+			say(fmt.Sprintf("using your image %s as it is, since it is newer than its sources", want.Ref))
+			return found.ID, nil
+		}
+		say(fmt.Sprintf("%s has changed since you built %s, so torture builds its own image. To test yours, run docker compose build", changed, want.Ref))
+		want.Ref = rebuiltName(want.Ref)
 	case want.Build.Prebuilt:
 		return "", fmt.Errorf("the build of image %s has settings that torture does not support, such as secrets. Run docker compose build", want.Ref)
 	}
@@ -73,6 +84,17 @@ func obtainBuilt(ctx context.Context, cli *client.Client, want system.Image, say
 		return "", fmt.Errorf("keep image %s for replays: %w", want.Ref, err)
 	}
 	return id, nil
+}
+
+// lastBuilt returns when an image was last built. A build that takes all layers from its cache only sets the tag anew.
+func lastBuilt(i image.InspectResponse) time.Time {
+	created, _ := time.Parse(time.RFC3339Nano, i.Created) // an image need not have that field
+	return slices.MaxFunc([]time.Time{created, i.Metadata.LastTagTime}, time.Time.Compare)
+}
+
+// rebuiltName returns the name under which torture builds the sources of the user's image ref.
+func rebuiltName(ref string) string {
+	return fmt.Sprintf("torture-rebuild:%.6x", sha256.Sum256([]byte(ref)))
 }
 
 // keptName returns the second name of a Dockerfile's image. The next build takes the first name, and

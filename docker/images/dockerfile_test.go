@@ -102,6 +102,17 @@ func testDockerfile(t *testing.T, cli *client.Client, arch string) {
 	if has(broken, "kept"); !strings.Contains(said, "as it is") || listed() {
 		t.Errorf("the user's image is listed: %t; messages %q", listed(), said)
 	}
+	// After a change of its sources, the user's image stays, but is not used. A stored run is no such change.
+	owned := has(broken, "kept")
+	writeFiles(t, context, map[string]string{"runs/first/run.json": "{}", "data/ignored": ""})
+	has(broken, "kept")
+	must(t, os.RemoveAll(filepath.Join(context, "runs")))
+	writeFiles(t, context, map[string]string{"kept": ref + " repaired"})
+	rebuilt := has(system.Build{}, "kept")
+	if named, _ := find(t.Context(), cli, ref); rebuilt == owned || named != owned {
+		t.Errorf("the user's image is %s, its name leads to %s, and the run gets %s", owned, named, rebuilt)
+	}
+	forget(cli, rebuilt)
 	forget(cli, ref)
 
 	first := has(system.Build{}, "kept")

@@ -28,8 +28,8 @@ import (
 //  4. want.Ref from its registry
 //  5. a new build of want.Recipe
 //
-// With want.Build, step 2 takes only an image that Ensure has not built, and a new build of the
-// Dockerfile replaces the other steps.
+// With want.Build, step 2 takes only an image that Ensure has not built and that is newer than its
+// sources. A new build of the Dockerfile replaces the other steps.
 //
 // arch is the engine's architecture in Go's spelling. Only ctx limits the time of a pull or
 // a build. Ensure reports progress to say, which may be nil, one call at a time.
