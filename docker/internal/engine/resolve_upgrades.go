@@ -17,7 +17,7 @@ import (
 )
 
 // resolveUpgrades gets the next images of the nodes and jobs of s, and stores their IDs in the elements of s. The present
-// images must have been adopted. A next image with a further volume is an error, since the old version has stored no data there.
+// images must have been adopted. A next image is an error unless it has the volumes of the present one, and may write to them.
 // declared is s without the settings of its images.
 func resolveUpgrades(ctx context.Context, s, declared system.System, say func(string)) error {
 	var old, next []*system.Node
@@ -45,7 +45,6 @@ func resolveUpgrades(ctx context.Context, s, declared system.System, say func(st
 	if err := adoptImages(ctx, next, say, missing); err != nil {
 		return Condense(err)
 	}
-	var warnings []string
 	for i, n := range old {
 		if added := next[i].Data[len(n.Data):]; len(added) > 0 {
 			return fmt.Errorf("the upgrade of %s: %s has a volume at %s, but %s has none. Declare a volume there, so that both versions have it",
@@ -59,11 +58,11 @@ func resolveUpgrades(ctx context.Context, s, declared system.System, say func(st
 			if err := cmp.Or(err, nextErr); err != nil {
 				return missing(*n, err)
 			}
-			warnings = append(warnings, volumeWarnings(*n, own.Data, from, to)...)
+			err = checkVolumes(*n, own.Data, from, to)
+			if err != nil {
+				return err
+			}
 		}
-	}
-	for _, line := range slices.Compact(slices.Sorted(slices.Values(warnings))) { // replicas have the same ones
-		say(line)
 	}
 	return nil
 }
@@ -78,9 +77,9 @@ func hasImage(ctx context.Context, cli *client.Client, name string) bool {
 	return err == nil && !byChance
 }
 
-// volumeWarnings returns a line for each way in which the volumes of n survive its upgrade under torture, but may
-// not in a real deployment. declared are the data directories that n has regardless of its image.
-func volumeWarnings(n system.Node, declared []string, from, to image.InspectResponse) (lines []string) {
+// checkVolumes returns an error if the volumes of n would survive its upgrade under torture, but not in a real
+// deployment, so that a valid run would be wrong. declared are the data directories that n has regardless of its image.
+func checkVolumes(n system.Node, declared []string, from, to image.InspectResponse) error {
 	if from.Config == nil || to.Config == nil {
 		return nil
 	}
@@ -90,15 +89,16 @@ func volumeWarnings(n system.Node, declared []string, from, to image.InspectResp
 		return slices.ContainsFunc(kept, func(k string) bool { return path.Join("/", k) == dir })
 	})
 	if len(dropped) > 0 {
-		lines = append(lines, fmt.Sprintf("warning: the upgrade of %s drops a volume: %s has one at %s, but %s has none. "+
-			"torture keeps that data, but Docker Compose would start the new container without it. Declare the volume in the compose file",
-			service, present, strings.Join(dropped, ", "), next))
+		return fmt.Errorf("the upgrade of %s drops a volume: %s has one at %s, but %s has none. "+
+			"Docker Compose would start the new container without that data. Declare the volume in the compose file, or with --data",
+			service, present, strings.Join(dropped, ", "), next)
 	}
-	if was, is := userName(from.Config.User), userName(to.Config.User); was != is && n.User == "" && len(n.Data)+len(n.Shared) > 0 {
-		lines = append(lines, fmt.Sprintf("warning: the upgrade of %s changes the user from %s to %s. "+
-			"Every user may write to torture's volumes, but a real volume keeps its owner. Check that %[3]s may write to the volumes of %[1]s", service, was, is))
+	was, is := userName(from.Config.User), userName(to.Config.User)
+	if was != is && is != "root" && n.User == "" && len(n.Data)+len(n.Shared) > 0 {
+		return fmt.Errorf("the upgrade of %s changes the user from %s to %s. A real volume keeps its owner, and torture cannot tell whether %[3]s "+
+			"may write to it. Give the service one user for both versions, with the key user of a compose file", service, was, is)
 	}
-	return lines
+	return nil
 }
 
 // userName returns the user of an image without its group, with one spelling for root.

@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-func TestVolumeWarnings(t *testing.T) {
+func TestCheckVolumes(t *testing.T) {
 	const plain, volume = `{}`, `{"Volumes":{"/data/":{}}}`
 	data := []string{"/data"}
 	for name, c := range map[string]struct {
@@ -23,6 +23,7 @@ func TestVolumeWarnings(t *testing.T) {
 		"kept volume":         {system.Node{Data: data}, nil, volume, volume, ""},
 		"changed user":        {system.Node{Data: data}, data, plain, `{"User":"1000:1000"}`, "from root to 1000."},
 		"root by number":      {system.Node{Data: data}, data, plain, `{"User":"0"}`, ""},
+		"to root":             {system.Node{Data: data}, data, `{"User":"1000"}`, plain, ""},
 		"declared user":       {system.Node{Data: data, User: "app"}, data, plain, `{"User":"1000"}`, ""},
 		"user without volume": {system.Node{}, nil, plain, `{"User":"1000"}`, ""},
 	} {
@@ -32,9 +33,9 @@ func TestVolumeWarnings(t *testing.T) {
 			}
 			return i
 		}
-		got := strings.Join(volumeWarnings(c.node, c.declared, inspected(c.from), inspected(c.to)), "\n")
-		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		err := checkVolumes(c.node, c.declared, inspected(c.from), inspected(c.to))
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }
