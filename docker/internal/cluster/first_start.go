@@ -44,18 +44,36 @@ func (cl *Cluster) RestartClients(ctx context.Context, nodes int) error {
 // printStats is a script that prints /proc/PID/stat of each process. It needs nothing but a shell.
 const printStats = `for p in /proc/[0-9]*; do read -r l < "$p/stat" && echo "$l"; done; true`
 
+// printScripts is a script that prints those of its arguments that name shell scripts, without their comments.
+const printScripts = `for w; do f=$(command -v "$w") && [ -f "$f" ] || f=$w; [ -f "$f" ] && read -r l < "$f" || continue
+case "$l $f" in '#!'*sh\ *|*.sh) while read -r l || [ "$l" ]; do case $l in '#'*) ;; *) printf '%s\n' "$l";; esac; done < "$f";; esac; done; true`
+
 // RanHelpers reports whether a process of the node has waited for the end of another one, as a script does
-// for its commands. It also reports true if the node's command has a redirection to a file, which a shell
-// writes without another process. A node without a shell has run no script.
+// for its commands. It also reports true if the container's command, or a script that it names, has a redirection to
+// a file, which a shell writes without another process. A node without a shell has run no script.
 func (m *ForeignNode) RanHelpers(ctx context.Context) (bool, error) {
-	if redirectsToFile(slices.Concat(m.Node.Entrypoint, m.Node.Command)) {
+	inspected, err := m.cl.Engine.ContainerInspect(ctx, m.NodeID)
+	if err != nil {
+		return false, err
+	}
+	command := append([]string{inspected.Path}, inspected.Args...) // it includes the image's entry point
+	if redirectsToFile(command) {
 		return true, nil
 	}
 	_, stats, err := m.cl.Commands.execute(ctx, m.NodeID, m.enter, []string{"/bin/sh", "-c", printStats})
 	if exit := (exitError{}); errors.As(err, &exit) && exit.notFound() {
 		return false, nil
 	}
-	return reapedChild(stats), err
+	if err != nil || reapedChild(stats) {
+		return err == nil, err
+	}
+	_, scripts, err := m.cl.Commands.execute(ctx, m.NodeID, m.enter, scriptsOf(command))
+	return hasRedirection(scripts), err
+}
+
+// scriptsOf returns a command that prints the shell scripts that the words of command name.
+func scriptsOf(command []string) []string {
+	return append([]string{"/bin/sh", "-c", printScripts, "sh"}, strings.Fields(strings.Join(command, " "))...)
 }
 
 // outputRedirection matches a redirection of output. Its group is empty unless the output goes to a descriptor or a device.
@@ -67,10 +85,11 @@ var scriptOption = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
 // redirectsToFile reports whether the command has a script that may redirect output to a file.
 func redirectsToFile(command []string) bool {
 	i := slices.IndexFunc(command, scriptOption.MatchString)
-	if i < 0 {
-		return false
-	}
-	script := strings.Join(command[i+1:], " ")
+	return i >= 0 && hasRedirection(strings.Join(command[i+1:], " "))
+}
+
+// hasRedirection reports whether a script may redirect output to a file.
+func hasRedirection(script string) bool {
 	return slices.ContainsFunc(outputRedirection.FindAllStringSubmatch(script, -1), func(match []string) bool { return match[1] == "" })
 }
 

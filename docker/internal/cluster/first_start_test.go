@@ -1,6 +1,11 @@
 package cluster
 
-import "testing"
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
 
 func TestReapedChild(t *testing.T) {
 	for stats, want := range map[string]bool{
@@ -31,5 +36,32 @@ func TestRedirectsToFile(t *testing.T) {
 	}
 	if redirectsToFile([]string{"server", "--user", ">password"}) {
 		t.Error("an argument outside a script counts as a redirection")
+	}
+}
+
+func TestRedirectionInAScriptFile(t *testing.T) {
+	dir := t.TempDir()
+	for name, content := range map[string]string{
+		"entrypoint": "#!/usr/bin/env bash\necho 1 > /data/id\nexec server",
+		"init.sh":    "echo 1 > /data/id; exec server\n",
+		"plain":      "#!/bin/sh -e\n# a -> b\nexec server 2>&1\n",
+		"server.py":  "#!/usr/bin/env python3\nassert 2 > 1\n",
+	} {
+		err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o755)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir)
+	t.Chdir(dir)
+	for command, want := range map[string]bool{
+		"entrypoint server": true, "sh init.sh": true, "sh -c exec " + dir + "/entrypoint": true,
+		"./plain": false, "python3 server.py": false, "server --flag": false,
+	} {
+		words := scriptsOf([]string{command})
+		scripts, err := exec.Command(words[0], words[1:]...).Output()
+		if got := hasRedirection(string(scripts)); err != nil || got != want {
+			t.Errorf("%s: got %t and %v from %q", command, got, err, scripts)
+		}
 	}
 }
