@@ -113,6 +113,9 @@ func parseOne(text string) (u URL, err error) {
 	}
 	rest, query, _ := strings.Cut(schemePrefix.ReplaceAllString(text, ""), "?")
 	authority, path, _ := strings.Cut(rest, "/")
+	if number, primary, ok := strings.Cut(path, "#"); ok && u.Sentinel { // Lettuce's form
+		path = primary + "/" + number
+	}
 	at := strings.LastIndex(authority, "@")
 	user, password, hasBoth := strings.Cut(authority[:max(at, 0)], ":")
 	if u.Protocol == Redis && !hasBoth { // as in redis-cli
@@ -126,12 +129,19 @@ func parseOne(text string) (u URL, err error) {
 	if cmp.Or(errs[:]...) != nil || strings.Contains(path+query, "@") {
 		return URL{}, errReserved
 	}
+	if len(u.Params["host"]) > 1 || len(u.Params["port"]) > 1 { // SQLAlchemy takes all, and psql only the last
+		return URL{}, errors.New("the URL repeats the parameter host or port, which drivers read differently. List the hosts with commas, as in postgres://app@db1:5432,db2:5432/app")
+	}
+	for name, values := range u.Params { // in the tools of all protocols, the last value counts
+		u.Params[name] = values[len(values)-1:]
+	}
 	u.User, u.Password = cmp.Or(u.take("user"), u.User), cmp.Or(u.take("password"), u.Password)
 	if u.Protocol == Postgres {
 		u.Path = cmp.Or(u.take("dbname"), u.Path)
 	}
 	u.Path = strings.TrimRight(u.Path, "/")
-	if u.Hosts, err = hostsOf(cmp.Or(u.take("host"), authority[at+1:]), u.take("port")); err != nil {
+	u.Hosts, err = hostsOf(overridden(authority[at+1:], u.take("host"), u.take("port")))
+	if err != nil {
 		return URL{}, err
 	}
 	return u, u.checkOwnParams()
@@ -163,6 +173,23 @@ func (u URL) take(name string) string {
 	return u.Params.Get(name)
 }
 
+// overridden returns the arguments of hostsOf for the hosts before a URL's path, and its parameters host and port.
+// As in psql, the first parameter replaces only the names, and the second replaces the ports.
+func overridden(authority, host, port string) (list, ports string) {
+	if host+port == "" {
+		return authority, ""
+	}
+	var names, numbers []string
+	for one := range strings.SplitSeq(authority, ",") {
+		_, number := Split(one)
+		names, numbers = append(names, strings.TrimSuffix(one, ":"+number)), append(numbers, number)
+	}
+	if strings.Join(numbers, "") == "" {
+		numbers = nil
+	}
+	return cmp.Or(host, strings.Join(names, ",")), cmp.Or(port, strings.Join(numbers, ","))
+}
+
 // hostPattern matches HOST, HOST:PORT and :PORT. An address of IPv6 has brackets.
 var hostPattern = regexp.MustCompile(`^(\w[\w.-]*|\[[\w:.%]+\])?(?::(\d{1,5}))?$`)
 
@@ -175,10 +202,14 @@ func hostsOf(list, ports string) (hosts []string, err error) {
 		return nil, errors.New("the host is a Unix socket, but torture connects by TCP. Name a host, such as localhost")
 	}
 	others := strings.Split(ports, ",")
+	if count := strings.Count(list, ",") + 1; len(others) > 1 && len(others) != count {
+		return nil, fmt.Errorf("%d ports do not match %d hosts. Give each host its port, as in db1:5432,db2:5433", len(others), count)
+	}
 	for i, host := range strings.Split(list, ",") {
 		host = strings.TrimSpace(host)
-		if _, port := Split(host); port == "" && ports != "" {
-			host += ":" + others[min(i, len(others)-1)]
+		other := others[min(i, len(others)-1)]
+		if _, port := Split(host); port == "" && other != "" {
+			host += ":" + other
 		}
 		match := hostPattern.FindStringSubmatch(host)
 		if match == nil || host == "" || match[2] != "" && !isPort(match[2]) { // it may be a part of a password, so no error quotes it
@@ -220,6 +251,9 @@ var hostVariables = map[Protocol][2]string{Postgres: {"PGHOST", "PGPORT"}, MySQL
 // Addresses returns each host of u as HOST:PORT. A missing part comes from the protocol's variables in getenv, or else
 // it is localhost or the usual port.
 func (u URL) Addresses(getenv func(string) string) (addresses []string, err error) {
+	if u.Protocol == Etcd && len(u.Hosts) == 0 && getenv("ETCDCTL_ENDPOINTS") != "" {
+		return nil, errors.New("the URL has no host, and torture does not read ETCDCTL_ENDPOINTS. List the members, as in etcd://etcd1,etcd2,etcd3")
+	}
 	variables := hostVariables[u.Protocol]
 	list := cmp.Or(strings.Join(u.Hosts, ","), getenv(variables[0]), "localhost")
 	hosts, err := hostsOf(list, cmp.Or(getenv(variables[1]), strconv.Itoa(u.Port())))

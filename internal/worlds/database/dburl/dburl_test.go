@@ -14,7 +14,12 @@ var forms = []struct{ in, want string }{
 	{"postgresql+psycopg2://app@db/shop", "postgres://app@db/shop"},
 	{"jdbc:postgresql://db/shop?user=app&password=pw", "postgres://app:pw@db/shop"},
 	{"postgres://?host=a,b&port=1,2&dbname=shop", "postgres://a:1,b:2/shop"},
-	{"postgres://a,b:2,[::1]?port=7", "postgres://a:7,b:2,[::1]:7"},
+	{"postgres://a,b:2,[::1]?port=7", "postgres://a:7,b:7,[::1]:7"},
+	{"postgres://old:6432/shop?host=new", "postgres://new:6432/shop"},
+	{"postgres://a,b:2?host=c,d", "postgres://c,d:2"},
+	{"postgres://a,b?host=c", "postgres://c"},
+	{"postgres://db?sslmode=disable&dbname=a&sslmode=require&dbname=b", "postgres://db/b?sslmode=require"},
+	{"redis-sentinel://s1/0#orders", "redis+sentinel://s1/orders/0"},
 	{"postgres://app@a/shop, postgres://app@b/shop", "postgres://app@a,b/shop"},
 	{"postgres://db?sslrootcert=/my%20ca+1.pem&isolation=serializable", "postgres://db?isolation=serializable&sslrootcert=/my%20ca%2B1.pem"},
 	{"postgres://:5433", "postgres://:5433"},
@@ -66,6 +71,8 @@ func TestErrors(t *testing.T) {
 		"mongodb://db":                         "no built-in client for mongodb://",
 		"redis+unix://db":                      "no built-in client",
 		"postgres://a/x,postgres://b/y":        "differ in more than their hosts",
+		"postgres:///app?host=a:1&host=b:2":    "repeats the parameter host",
+		"postgres://a,b,c?port=1,2":            "2 ports do not match 3 hosts",
 		"postgres://a,,b":                      "host number 2",
 		"postgres://db:0":                      "host number 1",
 		"postgres://db:65536":                  "host number 1",
@@ -104,6 +111,13 @@ func TestAddresses(t *testing.T) {
 		if got, err := u.Addresses(func(name string) string { return env[name] }); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, %v; want %s", in, got, err, want)
 		}
+	}
+}
+
+func TestEndpointsOfEtcdctlDoNotLeadToLocalhost(t *testing.T) {
+	got, err := New(Etcd, false).Addresses(func(name string) string { return map[string]string{"ETCDCTL_ENDPOINTS": "e1:2379"}[name] })
+	if err == nil || !strings.Contains(err.Error(), "ETCDCTL_ENDPOINTS") {
+		t.Errorf("got %v and %v, want an error that names the variable", got, err)
 	}
 }
 
