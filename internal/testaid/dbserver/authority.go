@@ -20,6 +20,8 @@ type Authority struct {
 	Root string // the authority's own certificate
 	// Certificate is valid for a server at 127.0.0.1, but not at localhost. It is also valid for a client.
 	Certificate, Key string
+	// Revoked is a revocation list that has Certificate, and NoneRevoked is an empty one.
+	Revoked, NoneRevoked string
 }
 
 // NewAuthority returns an authority that no system trusts.
@@ -46,7 +48,7 @@ func NewAuthority(t testing.TB) *Authority {
 	from, until := time.Now().Add(-time.Hour), time.Now().Add(24*time.Hour)
 	root := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "authority of a test"}, NotBefore: from, NotAfter: until,
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	leaf := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "127.0.0.1"}, NotBefore: from, NotAfter: until,
@@ -59,5 +61,16 @@ func NewAuthority(t testing.TB) *Authority {
 	must(err)
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 	must(err)
-	return &Authority{save("root.pem", "CERTIFICATE", rootDER), save("certificate.pem", "CERTIFICATE", leafDER), save("key.pem", "PRIVATE KEY", keyDER)}
+	issuer, err := x509.ParseCertificate(rootDER)
+	must(err)
+	revoke := func(name string, entries ...x509.RevocationListEntry) string {
+		list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: from, NextUpdate: until, RevokedCertificateEntries: entries}
+		der, err := x509.CreateRevocationList(rand.Reader, list, issuer, rootKey)
+		must(err)
+		return save(name, "X509 CRL", der)
+	}
+	return &Authority{
+		Root: save("root.pem", "CERTIFICATE", rootDER), Certificate: save("certificate.pem", "CERTIFICATE", leafDER), Key: save("key.pem", "PRIVATE KEY", keyDER),
+		Revoked: revoke("revoked.crl", x509.RevocationListEntry{SerialNumber: leaf.SerialNumber, RevocationTime: from}), NoneRevoked: revoke("none.crl"),
+	}
 }

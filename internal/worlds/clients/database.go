@@ -14,6 +14,20 @@ import (
 
 // This file has the steps of a start that only built-in clients need.
 
+// An inspector is a built-in client that can look at all nodes without a write.
+type inspector interface {
+	// Inspect returns a database.Misconfigured error if a run with that many clients could do harm.
+	Inspect(ctx context.Context, clients int) error
+}
+
+// inspect lets c look at the nodes before its set-up, unless torture has started them.
+func (g *Group) inspect(ctx context.Context, c system.Client) error {
+	if c, ok := c.(inspector); ok && g.cfg.System.Nodes[0].Address != "" {
+		return c.Inspect(ctx, g.cfg.Clients)
+	}
+	return nil
+}
+
 // report adds the server's promise to the names that the client supports, and tells the user of the server once.
 func (g *Group) report(s database.Survey) {
 	g.supports = slices.Concat(g.supports, s.Declared())
@@ -29,6 +43,7 @@ func (g *Group) report(s database.Survey) {
 // awaitReplicas waits until the other servers have what a built-in client has set up at the primary. A replica may count as ready
 // before it replicates. An early failover would then lose the whole table, which says nothing about the system at work.
 // It returns an error if a server still lacks the table and would take writes, since all of these would count as lost.
+// Of servers that torture has not started, each must get the table, since one that does not may belong to another system.
 func (g *Group) awaitReplicas(ctx context.Context, primary string) error {
 	if g.cfg.System.Database == "" {
 		return nil
@@ -50,6 +65,9 @@ func (g *Group) awaitReplicas(ctx context.Context, primary string) error {
 		defer cancel()
 		if leads, _ := c.Do(limited, histories.Op{F: database.Leads}); leads == true && !n.Internal && !n.ReadOnly {
 			return fmt.Errorf("%s, and takes writes itself. The two are separate databases: let one replicate the other, or test only one", lack)
+		}
+		if n.Address != "" && !n.Internal {
+			return fmt.Errorf("%s, so it does not seem to replicate that node. Leave it out of --at, or let it catch up", lack)
 		}
 		g.cfg.Say(lack + ", so it does not seem to replicate that node. The run begins anyway")
 		return nil

@@ -50,13 +50,20 @@ func (c Config) HostName(e system.Endpoint) string {
 func AcceptAnyName(config *tls.Config) {
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
-		for _, certificate := range state.PeerCertificates[1:] {
-			options.Intermediates.AddCert(certificate)
-		}
-		if _, err := state.PeerCertificates[0].Verify(options); err != nil {
-			return &tls.CertificateVerificationError{Err: err}
-		}
-		return nil
+		_, err := VerifyChain(state, config.RootCAs)
+		return err
 	}
+}
+
+// VerifyChain returns the certificates from that of the server to one of roots. It accepts any name.
+func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) ([]*x509.Certificate, error) {
+	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+	for _, certificate := range state.PeerCertificates[1:] {
+		options.Intermediates.AddCert(certificate)
+	}
+	chains, err := state.PeerCertificates[0].Verify(options)
+	if err != nil {
+		return nil, &tls.CertificateVerificationError{Err: err}
+	}
+	return chains[0], nil
 }

@@ -5,7 +5,6 @@ package mysql
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,16 +19,11 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// The values of ssl-mode.
-const disabled, preferred, required, verifyCA, verifyIdentity = "DISABLED", "PREFERRED", "REQUIRED", "VERIFY_CA", "VERIFY_IDENTITY"
-
-// driverModes has the ssl-mode for each value of the Go driver's parameter tls.
-var driverModes = map[string]string{"false": disabled, "preferred": preferred, "skip-verify": required, "true": verifyIdentity}
-
-// obeyed and ignored name the parameters, in lower case and without dashes or underscores. The ignored ones tune other drivers.
+// obeyed and ignored name the parameters, in lower case and without dashes or underscores. The ignored ones tune other drivers,
+// and none of them may ask for security.
 var (
-	obeyed  = strings.Fields("sslmode sslca sslcert sslkey tls")
-	ignored = strings.Fields("charset collation parsetime loc timeout connecttimeout readtimeout writetimeout servertimezone allowpublickeyretrieval")
+	obeyed  = strings.Fields("sslmode sslca sslcert sslkey tls allowpublickeyretrieval")
+	ignored = strings.Fields("charset collation parsetime loc timeout connecttimeout readtimeout writetimeout servertimezone")
 )
 
 // New returns the driver of a run. It connects to nothing.
@@ -40,14 +34,21 @@ func New(c database.Config) (database.Driver, error) {
 		if !slices.Contains(obeyed, plain) && !slices.Contains(ignored, plain) {
 			return nil, fmt.Errorf("the URL has the unknown parameter %s: want isolation, reads, ssl-mode, ssl-ca, ssl-cert, ssl-key or tls", name)
 		}
+		if other, repeated := params[plain]; repeated && other != c.URL.Params.Get(name) {
+			return nil, fmt.Errorf("the URL has the parameter %s in two spellings. Pass only one of them", name)
+		}
 		params[plain] = c.URL.Params.Get(name)
 	}
 	mode, secure, err := tlsOf(params)
+	if home := c.Getenv("HOME"); err == nil && mode == "" && home != "" {
+		err = mustNotIgnoreOptions(home)
+	}
 	if err != nil {
 		return nil, err
 	}
 	d := &sqlclient.Driver{
-		Config: c, Remedy: remedy, Table: c.Namespace(), Upsert: "ON DUPLICATE KEY UPDATE v =", Integer: "SIGNED", LaxReplicas: true,
+		Config: c, Remedy: remedy, Full: isFull, Table: c.Namespace(), Upsert: "ON DUPLICATE KEY UPDATE v =", Integer: "SIGNED", LaxReplicas: true,
+		TwoPrimaries: "List only one system's servers. Set read_only at each replica, or start its replication and " + seeReplication,
 	}
 	if c.URL.Path == "" && !c.Disposable {
 		return nil, errors.New("the URL names no database for torture's table. Add one, as in mysql://USER@HOST/DATABASE")
@@ -87,32 +88,18 @@ func New(c database.Config) (database.Driver, error) {
 	return d, nil
 }
 
-// tlsOf returns the ssl-mode, which is "" if params say nothing of it, and the settings of TLS without the server's name.
-func tlsOf(params map[string]string) (mode string, config *tls.Config, err error) {
-	mode = strings.ToUpper(strings.ReplaceAll(cmp.Or(params["sslmode"], driverModes[params["tls"]], params["tls"]), "-", "_"))
-	if params["sslca"] != "" && (mode == "" || mode == required) { // as in the tool mysql
-		mode = verifyCA
-	}
-	if !slices.Contains([]string{"", disabled, preferred, required, verifyCA, verifyIdentity}, mode) {
-		return "", nil, errors.New("the parameter ssl-mode must be DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY, and tls must be false, preferred, skip-verify or true")
-	}
-	if config, err = (database.TLSFiles{Authority: params["sslca"], Certificate: params["sslcert"], Key: params["sslkey"]}).Load(); err != nil {
-		return "", nil, err
-	}
-	config.InsecureSkipVerify = mode != verifyIdentity
-	if mode == verifyCA {
-		database.AcceptAnyName(config)
-	}
-	return mode, config, nil
-}
-
-// remedy implements sqlclient.Driver.Remedy.
+// remedy implements sqlclient.Driver.Remedy. A failed login without a remedy is repeated, and its test of the protocol aborts
+// a handshake each time. After max_connect_errors of these, the server would block all clients on torture's host.
 func remedy(err error) string {
 	switch {
 	case is(err, errInsecure):
 		return "Add the parameter ssl-mode=REQUIRED"
 	case is(err, errDenied, 1698, 1130, 1820, 1862, 3118, 4151): // also: no password, a foreign host, an expired password, a locked account
 		return "Check the user and the hosts that it may come from, and pass its password in the URL or MYSQL_PWD. If the server demands TLS, add ssl-mode=REQUIRED"
+	case is(err, 1040, 1203, 1226): // too many connections of all users or of this one, or a limit per hour
+		return "The server has no room for a run. Raise max_connections, or the limits of the user"
+	case is(err, 1129): // ER_HOST_IS_BLOCKED
+		return "Find the client on this host that aborts its connections"
 	case is(err, errNoDatabase):
 		return "Name an existing database in the URL, as in mysql://USER@HOST/DATABASE"
 	case is(err, 1044, 1142, 1143): // access to a database, a table or a column
@@ -125,7 +112,9 @@ func remedy(err error) string {
 		return "Leave the parameters of TLS out"
 	case strings.Contains(err.Error(), "remote error: tls"):
 		return "Check the parameters ssl-cert and ssl-key"
-	case errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword):
+	case strings.HasPrefix(err.Error(), "tls: "):
+		return "Let the server offer TLS 1.2 or later"
+	case is(err, 1251), errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword):
 		return "Name a user whose plugin is mysql_native_password, caching_sha2_password or ed25519"
 	}
 	return ""

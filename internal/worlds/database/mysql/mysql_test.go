@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -29,10 +31,34 @@ func driverOf(url string) (database.Driver, error) {
 func TestBadParameters(t *testing.T) {
 	for rest, want := range map[string]string{
 		"": "names no database", "/app?sslmod=x": "unknown parameter sslmod", "/app?ssl_mode=always": "ssl-mode must be", "/app?tls=custom": "tls must be",
-		"/app?ssl-ca=/absent": "/absent", "/app?sslMode=verify-ca&parseTime=true": "<nil>",
+		"/app?ssl-ca=/absent": "/absent", "/app?sslMode=required&parseTime=true": "<nil>", "/app?tls=true": "<nil>",
+		"/app?sslMode=verify-ca": "needs an authority", "/app?ssl-mode=VERIFY_IDENTITY": "needs an authority", "/app?ssl-mode=DISABLED&tls=true": "disagree",
+		"/app?ssl-mode=REQUIRED&sslMode=DISABLED": "two spellings", "/app?allowPublicKeyRetrieval=false": "cannot obey", "/app?allowPublicKeyRetrieval=true": "<nil>",
 	} {
 		if _, err := driverOf("mysql://app@db" + rest); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", rest, err, want)
+		}
+	}
+}
+
+func TestOptionFileThatDemandsTLS(t *testing.T) {
+	home := t.TempDir()
+	for options, want := range map[string]string{
+		"[client]\nuser = app\n\nssl-mode = VERIFY_IDENTITY\n": "ssl-mode = VERIFY_IDENTITY", "[mysqld]\n[mysql]\nssl_ca=/ca.pem": "ssl_ca",
+		"[client]\nssl-verify-server-cert\nuser=app":                                                         "ssl-verify-server-cert",
+		"[client]\n#ssl-ca=/ca.pem\nssl-mode=DISABLED\nssl-verify-server-cert=0\n[mysqld]\nssl-ca=/ca.pem\n": "<nil>",
+	} {
+		err := os.WriteFile(filepath.Join(home, ".my.cnf"), []byte(options), 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+		config := database.Config{URL: dburl.New(dburl.MySQL, false), Getenv: func(name string) string { return map[string]string{"HOME": home}[name] }}
+		config.URL.Path = "app"
+		_, silent := New(config)
+		config.URL = config.URL.With("ssl-mode", "DISABLED")
+		_, stated := New(config)
+		if !strings.Contains(fmt.Sprint(silent), want) || stated != nil {
+			t.Errorf("%q: got %v, and %v with ssl-mode in the URL; want %s, and no error", options, silent, stated, want)
 		}
 	}
 }

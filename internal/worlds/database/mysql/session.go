@@ -39,6 +39,7 @@ type session struct {
 
 	primaryID string    // the server_id of the server that answered Leads
 	primary   string    // its nodeName
+	readOnly  bool      // it refuses the writes of ordinary users
 	status    []string  // the statements that may show the state of replication, without those that the server has refused
 	idle      time.Time // when status last showed no replication
 }
@@ -63,7 +64,7 @@ func login(ctx context.Context, config *mysql.Config, c database.Config, nodes i
 	s := &session{conn: opened.(conn), nodes: nodes, variables: map[string]string{}, start: "START TRANSACTION", status: []string{"SHOW REPLICA STATUS", "SHOW SLAVE STATUS"}}
 	err = s.each(ctx, variablesQuery, func(_ []string, row []driver.Value) { s.variables[string(text(row[0]))] = string(text(row[1])) })
 	if s.isMariaDB() {
-		s.status = []string{"SHOW ALL SLAVES STATUS"}
+		s.status = []string{"SHOW ALL SLAVES STATUS", runningReplica}
 	}
 	// With this bit, a node of Galera applies all earlier commits before it begins a transaction.
 	if mask, _ := strconv.Atoi(s.variables["wsrep_sync_wait"]); err == nil && s.isGalera() && mask&1 == 0 && !c.URL.ReadsAnywhere() {
@@ -208,6 +209,7 @@ func (s *session) Leads(ctx context.Context) (leads bool, err error) {
 	// Proxies send a locking read to the primary.
 	err = s.each(ctx, "SELECT "+readOnly+", @@global.server_id, "+nodeName+" FOR UPDATE", func(_ []string, row []driver.Value) {
 		leads, s.primaryID, s.primary = string(text(row[0])) == "0", string(text(row[1])), string(text(row[2]))
+		s.readOnly = !leads
 	})
 	for err == nil && leads && len(s.status) > 0 && time.Since(s.idle) > sqlclient.RoleLife {
 		err = s.each(ctx, s.status[0], func(columns []string, row []driver.Value) {
@@ -247,8 +249,7 @@ func (s *session) Describe(context.Context) (sqlclient.Server, error) {
 	if s.isGalera() || s.isGroup() { // read locks are local to a node, and certification compares only writes
 		server.Models[dburl.Serializable] = "snapshot-isolation"
 	} else if len(s.status) == 0 && s.nodes > 1 {
-		server.Warnings = append(server.Warnings, "the user may not see the state of replication, so a replica without read_only counts as a primary. "+
-			"Grant it REPLICATION CLIENT (SLAVE MONITOR in MariaDB), or name root in the URL")
+		server.Warnings = append(server.Warnings, "a replica without read_only counts as a primary, unless you "+seeReplication)
 	}
 	if flush := cmp.Or(v["innodb_flush_log_at_trx_commit"], "1"); flush == "0" || flush == "2" {
 		server.Warnings = append(server.Warnings, "innodb_flush_log_at_trx_commit is "+flush+", so a crash of the machine can lose the last acknowledged commits")
@@ -267,6 +268,7 @@ func (s *session) Close() { _ = s.conn.Close() } // the connection ends in any c
 const (
 	errDenied, errNoDatabase, errSyntax, errDeadlock     = 1045, 1049, 1064, 1213
 	errPrivilege, errUnsupported, errNoView, errInsecure = 1227, 1235, 1347, 3159
+	errDiskFull, errTableFull                            = 1021, 1114
 )
 
 // refusals are the errors that prove that nothing was committed. Others can follow the commit, such as 1180 (during COMMIT),

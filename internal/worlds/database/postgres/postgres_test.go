@@ -1,11 +1,14 @@
 package postgres
 
 import (
+	"crypto/tls"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
@@ -46,13 +49,42 @@ func TestOnlyGetenvShowsTheEnvironment(t *testing.T) {
 	}
 }
 
+func TestNoVariableOfSecurityIsIgnored(t *testing.T) {
+	for variable, want := range map[string]string{
+		"PGSERVICE=shop": "PGSERVICE", "PGHOSTADDR=127.0.0.2": "PGHOSTADDR", "PGGSSENCMODE=require": "GSSAPI", "PGSSLMODE=verify-ca": "needs an authority",
+		"PGREQUIRESSL=1": "only TLS", "PGSSLMINPROTOCOLVERSION=TLSv1.3": "TLS 1.3", "PGSSLROOTCERT=system PGSSLCRLDIR=/lists": "PGSSLCRLDIR", "PGSSLROOTCERT=system PGSSLCRL=/absent": "/absent",
+	} {
+		env := map[string]string{"HOME": t.TempDir()}
+		for one := range strings.FieldsSeq(variable) {
+			name, value, _ := strings.Cut(one, "=")
+			env[name] = value
+		}
+		settings, err := settingsOf(database.Config{URL: dburl.New(dburl.Postgres, false), Getenv: func(name string) string { return env[name] }})
+		var config *pgconn.Config
+		if err == nil {
+			config, err = parse(settings, "db", "5432")
+		}
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = tls.VersionName(config.TLSConfig.MinVersion)
+		}
+		if err == nil && len(config.Fallbacks) == 0 {
+			got += ", only TLS"
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", variable, got, want)
+		}
+	}
+}
+
 func TestBadParameters(t *testing.T) {
 	for query, want := range map[string]string{
 		"sslmod=require": "unknown parameter sslmod", "sslmode=always&sslpassword=secret": "sslmode is invalid", "sslrootcert=/absent": "/absent", "lock_timeout=1s": "milliseconds",
+		"sslmode=verify-ca": "needs an authority", "sslmode=verify-full": "sslrootcert=system", "gssencmode=require": "GSSAPI", "ssl_min_protocol_version=1.3": "TLSv1.3",
 	} {
 		u, err := dburl.Parse("postgres://app:secret@db/app?" + query)
 		if err == nil {
-			_, err = New(database.Config{URL: u, Getenv: func(string) string { return "" }})
+			_, err = New(database.Config{URL: u, Getenv: func(name string) string { return map[string]string{"HOME": t.TempDir()}[name] }})
 		}
 		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "secret") {
 			t.Errorf("%s: got %v, want %q and no password", query, err, want)

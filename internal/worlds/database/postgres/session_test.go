@@ -98,7 +98,7 @@ func serve(c net.Conn, script func() string) {
 			case strings.Contains(query.String, "SHOW"):
 				b.Send(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, 1)})
 				b.Send(&pgproto3.DataRow{Values: [][]byte{[]byte("off")}})
-			case query.String == backlog:
+			case query.String == busy:
 			case verb == "BEGIN":
 				status = 'T'
 			case verb == "COMMIT" || status == 'I':

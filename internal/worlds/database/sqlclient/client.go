@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"syscall"
@@ -22,9 +23,6 @@ import (
 // RoleLife is the time for which a client trusts a role that no statement can check by itself.
 const RoleLife = 200 * time.Millisecond
 
-// errBacklog is the error of a write that the client has not sent, see Driver.Backlog.
-const errBacklog system.NoEffect = "too-many-waiting-writes"
-
 // errDemoted is the error of a write that may have committed at a replica, which no other node follows.
 var errDemoted = errors.New("the node may have been demoted before the commit")
 
@@ -33,6 +31,7 @@ type client struct {
 	*Driver
 	link
 	workload, address string
+	nodes             map[string]string // see system.Endpoint
 	survey            database.Survey
 
 	reads   bool        // the current operation only reads
@@ -40,13 +39,26 @@ type client struct {
 	weaker  dburl.Level // replaces the level of reads, once the node has refused serializable
 	refused bool        // the last operation has found a replica
 	led     time.Time   // when the node last said that it leads
-	cleared Session     // the last session that has found no backlog
 }
 
 // uncommitted marks the error of an operation that has sent nothing that could commit.
 type uncommitted struct{ error }
 
 func (e uncommitted) Unwrap() error { return e.error }
+
+// A fullDisk ends a run at a running server, since further writes would take any space that becomes free.
+type fullDisk struct {
+	address string
+	cause   error
+}
+
+// freeSpace is the remedy for an error of Driver.Full.
+const freeSpace = "The server has no space left, so torture has stopped writing. Free some space, or raise its quota"
+
+func (e fullDisk) Error() string { return fmt.Sprintf("%s: %v. %s", e.address, e.cause, freeSpace) }
+
+// Is makes the run end without a verdict.
+func (fullDisk) Is(target error) bool { return target == system.ErrBroken }
 
 // Supports implements system.VariantClient. The delete of an absent row is a read at the primary, which may
 // not yet see a row that its synchronous standby returns. So reads at any node exclude deletes.
@@ -73,6 +85,8 @@ func (c *client) Do(ctx context.Context, op histories.Op) (result any, err error
 	}
 	c.refused = errors.Is(err, system.NotLeader)
 	switch anyNode := c.Config.URL.ReadsAnywhere(); {
+	case !c.Config.Disposable && c.Full(err):
+		return nil, fullDisk{c.address, err}
 	case anyNode && err != nil && session.Broken() && !errors.Is(err, system.ErrBroken):
 		// The next connection may reach a replica that lags further. An unknown outcome ends the process, and so its guarantees.
 		return nil, errors.New(outcome(err).Error())
@@ -97,8 +111,11 @@ func (c *client) atRightNode(ctx context.Context, op histories.Op) (any, error) 
 			return nil, err
 		}
 	}
-	if err := c.mustHaveRoom(ctx); err != nil {
-		return nil, err
+	if !c.reads {
+		err := c.tallyAt(c.address).mayWrite(ctx, c.session)
+		if err != nil {
+			return nil, err
+		}
 	}
 	c.enclose = c.reads && c.weaker != ""
 	result, err := c.perform(ctx, op)
@@ -122,22 +139,6 @@ func (c *client) atRightNode(ctx context.Context, op histories.Op) (any, error) 
 		}
 	}
 	return result, err
-}
-
-// mustHaveRoom returns errBacklog if the current operation must not write. An abandoned write ends its session, so one check
-// for each session bounds their number. A server that refuses the query has no backlog.
-func (c *client) mustHaveRoom(ctx context.Context) error {
-	if c.reads || c.Backlog == "" || c.cleared == c.session {
-		return nil
-	}
-	var r Rows
-	if err := c.session.Query(ctx, c.Backlog, &r); err != nil && c.session.Broken() {
-		return uncommitted{err}
-	} else if r.count > 0 {
-		return errBacklog
-	}
-	c.cleared = c.session
-	return nil
 }
 
 // mustLead returns system.NotLeader at a replica.

@@ -27,6 +27,13 @@ type client struct {
 // connect returns a client of the table torture_1 at the host of url. changes adjust its settings.
 func connect(t testing.TB, url, workload string, changes ...func(*database.Config)) client {
 	t.Helper()
+	d, address := driverOf(t, url, changes...)
+	return clientOf(t, d, system.Endpoint{Node: "n1", Address: address, Nodes: map[string]string{"n1": address, "n2": "unused"}, Workload: workload})
+}
+
+// driverOf returns the driver of the table torture_1, and the host of url.
+func driverOf(t testing.TB, url string, changes ...func(*database.Config)) (database.Driver, string) {
+	t.Helper()
 	u, err := dburl.Parse(url)
 	must(t, err)
 	config := database.Config{URL: u, Getenv: func(string) string { return "" }, FirstKey: 1}
@@ -35,7 +42,12 @@ func connect(t testing.TB, url, workload string, changes ...func(*database.Confi
 	}
 	d, err := map[dburl.Protocol]func(database.Config) (database.Driver, error){dburl.Postgres: postgres.New, dburl.MySQL: mysql.New}[u.Protocol](config)
 	must(t, err)
-	c, err := d.Connect(t.Context(), system.Endpoint{Node: "n1", Address: u.Hosts[0], Nodes: map[string]string{"n1": u.Hosts[0], "n2": "unused"}, Workload: workload})
+	return d, u.Hosts[0]
+}
+
+func clientOf(t testing.TB, d database.Driver, e system.Endpoint) client {
+	t.Helper()
+	c, err := d.Connect(t.Context(), e)
 	must(t, err)
 	t.Cleanup(func() { c.Close() })
 	return client{c, t}

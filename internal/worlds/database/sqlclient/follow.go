@@ -8,5 +8,8 @@ func (c *client) HasSetup(ctx context.Context) error {
 		return err
 	}
 	c.reads = true
-	return c.session.Query(ctx, "SELECT k FROM "+c.Table+" LIMIT 0", new(Rows))
+	return c.session.Query(ctx, c.presence(), new(Rows))
 }
+
+// presence returns a query that fails with system.Gone if the server lacks the table.
+func (d *Driver) presence() string { return "SELECT k FROM " + d.Table + " LIMIT 0" }

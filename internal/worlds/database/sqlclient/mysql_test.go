@@ -20,8 +20,7 @@ func TestMySQL(t *testing.T) {
 	t.Run("workloads", func(t *testing.T) { testWorkloads(t, s, s.URL) })
 	t.Run("contention", func(t *testing.T) { testContention(t, s.URL) })
 	t.Run("survey", func(t *testing.T) {
-		testSurvey(t, s.URL, "read-committed", "level repeatable-read, which is the server's default; the user may not see the state of replication")
-		testSurvey(t, "mysql://root@"+s.Address+"/app", "read-committed", "default; innodb_flush_log_at_trx_commit is 2")
+		testSurvey(t, s.URL, "read-committed", "level repeatable-read, which is the server's default; innodb_flush_log_at_trx_commit is 2")
 		testSurvey(t, s.URL+"?isolation=serializable", "serializable", "MariaDB 1")
 		s.Admin("SET GLOBAL innodb_snapshot_isolation = ON")
 		testSurvey(t, s.URL, "snapshot-isolation", "")
@@ -114,14 +113,14 @@ func TestMySQLReplica(t *testing.T) {
 	root, anywhere := connect(t, "mysql://root@"+replica.Address+"/app", "register"), connect(t, replica.URL+"?reads=any", "register")
 	connect(t, primary.URL, "register").setUp().expect("write k1 7")
 	anywhere.await("read k1 → 7")
-	refuses := func(c client) {
+	declines := func(c client) {
 		t.Helper()
 		c.expect("read k1 → fail: not-leader", "write k1 8 → fail: not-leader", "dequeue k9 → fail: not-leader", "leads → false")
 		if err := c.Setup(t.Context(), 1); !errors.Is(err, system.NotLeader) {
 			t.Errorf("Setup at a replica: got %v, want not-leader", err)
 		}
 	}
-	refuses(root) // without read_only
+	declines(root) // without read_only
 	// A primary behind MaxScale shows this: the state of a replica that follows the server's own ID.
 	replica.Admin("SET GLOBAL server_id = " + port)
 	connect(t, "mysql://root@"+replica.Address+"/app", "register").expect("leads → true")
@@ -130,8 +129,8 @@ func TestMySQLReplica(t *testing.T) {
 	root.expect("leads → true", "read k1 → 7", "write k1 9")
 	app.expect("read k1 → 9")
 	replica.Admin("SET GLOBAL read_only = ON")
-	refuses(app)
-	refuses(root)
+	declines(app)
+	declines(root)
 	anywhere.expect("read k1 → 9")
 }
 
@@ -153,6 +152,7 @@ func TestGalera(t *testing.T) {
 	a := node(founder, "")
 	b := node(dbserver.FreeAddress(t), founder)
 	connect(t, b.URL, "register").await("read k1 → fail: object-gone")
+	admits(t, a.URL, b.Address)
 	testSurvey(t, a.URL+"?isolation=serializable", "snapshot-isolation", "with Galera")
 	testWorkloads(t, a, a.URL)
 	testContention(t, a.URL, b.URL)

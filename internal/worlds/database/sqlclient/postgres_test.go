@@ -103,8 +103,8 @@ func TestPostgresBoundsAbandonedWrites(t *testing.T) {
 	const refusal = "fail: too-many-waiting-writes"
 	await(t, func() string { return c.within(100*time.Millisecond, "write k1 7") }, refusal) // all but one wait for a lock
 	c.expect("write k2 7 → "+refusal, "read k2 → null")
-	if n, _ := strconv.Atoi(s.Admin("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'")); n < 20 || n > 35 {
-		t.Errorf("the user has %d backends, want 20 and those of one second", n)
+	if n, _ := strconv.Atoi(s.Admin("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'")); n < 20 || n > 21 {
+		t.Errorf("the user has %d backends, want 20 and that of the client", n)
 	}
 	demand("*")
 	healed := time.Now()
@@ -224,6 +224,21 @@ func TestTLS(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPostgresObeysTheDemandsOfLibpq(t *testing.T) {
+	short.Skip(t, "a server with TLS")
+	t.Parallel()
+	authority := dbserver.NewAuthority(t)
+	s := dbserver.Postgres(t, dbserver.Options{Authority: authority, Args: []string{"--ssl-max-protocol-version=TLSv1.2"}})
+	bare, _, _ := strings.Cut(s.URL, "?")
+	connect(t, s.URL+"&channel_binding=require&ssl_min_protocol_version=TLSv1.2&sslcrl="+authority.NoneRevoked, "set").setUp()
+	foreign := dbserver.NewAuthority(t)
+	testMistakes(t, s, map[string]string{
+		s.URL + "&sslcrl=" + authority.Revoked: "it is revoked", s.URL + "&sslcrl=" + foreign.NoneRevoked: "no current list",
+		s.URL + "&ssl_min_protocol_version=TLSv1.3": "Check ssl_min_protocol_version", s.URL + "&require_auth=md5": "require_auth demands",
+		bare + "?sslrootcert=" + foreign.Root: "sslrootcert", bare + "?sslmode=require&sslrootcert=" + foreign.Root: "sslrootcert",
+	})
 }
 
 func TestOtherProtocols(t *testing.T) {

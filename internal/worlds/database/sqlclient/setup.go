@@ -12,10 +12,16 @@ import (
 
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
+	"github.com/torture-harness/torture/system"
 )
 
 // Setup implements system.SetupClient.
 func (c *client) Setup(ctx context.Context, _ int) error {
+	return c.withRemedy(ctx, func() error { return c.prepare(ctx) })
+}
+
+// withRemedy logs in, and calls work. If either fails by a mistake of the user, the error is Misconfigured.
+func (c *client) withRemedy(ctx context.Context, work func() error) error {
 	// A server of another protocol may wait for ever, so a slow login is suspect too.
 	brief, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -25,8 +31,11 @@ func (c *client) Setup(ctx context.Context, _ int) error {
 			return mistake
 		}
 	}
-	if err == nil || c.pending != nil {
-		err = c.prepare(ctx)
+	if c.pending != nil {
+		err = c.open(ctx)
+	}
+	if err == nil {
+		err = work()
 	}
 	if remedy := c.remedy(err); remedy != "" {
 		return database.Misconfiguredf("%v. %s", err, remedy)
@@ -37,8 +46,10 @@ func (c *client) Setup(ctx context.Context, _ int) error {
 // remedy returns what the user must change after err, or "".
 func (c *client) remedy(err error) string {
 	switch {
-	case err == nil:
+	case err == nil, errors.As(err, new(database.Misconfigured)):
 		return ""
+	case c.Full(err):
+		return freeSpace
 	case errors.As(err, new(x509.HostnameError)):
 		return "Name the host as its certificate does"
 	case errors.As(err, new(*tls.CertificateVerificationError)), errors.As(err, new(x509.UnknownAuthorityError)), errors.As(err, new(x509.CertificateInvalidError)):
@@ -96,10 +107,15 @@ func (c *client) surveyOf(server Server) database.Survey {
 // Survey implements database.Client.
 func (c *client) Survey() database.Survey { return c.survey }
 
-// Remove implements database.Client.
+// Remove implements database.Client. It writes nothing if the table is absent, as after a refusal.
+// MySQL would log even a DROP that has no effect, and the server may be a replica.
 func (c *client) Remove(ctx context.Context) error {
 	if err := c.mustLead(ctx); err != nil {
 		return err
+	}
+	err := c.session.Query(ctx, c.presence()+" FOR UPDATE", new(Rows)) // proxies send a locking read to the primary
+	if errors.Is(err, system.Gone) {
+		return nil
 	}
 	return c.exec(ctx, c.Removal())
 }

@@ -9,6 +9,7 @@ package sqlclient
 
 import (
 	"context"
+	"sync"
 
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
@@ -25,6 +26,10 @@ type Driver struct {
 	Login func(system.Endpoint) (Login, error)
 	// Remedy returns what the user must change after an error of Setup, or "" if the error may pass.
 	Remedy func(error) string
+	// TwoPrimaries is the remedy for two servers that both take writes, although they form no cluster.
+	TwoPrimaries string
+	// Full reports whether an error says that the server's disk or a quota of space is full.
+	Full func(error) bool
 
 	Table  string
 	Create []string // statements that create Table durably unless it exists, and that need each right of Remove
@@ -36,13 +41,13 @@ type Driver struct {
 	Integer string
 	// AsText follows a number that CONCAT must get as a text.
 	AsText string
-	// Backlog is a query that has a row while the server keeps too many abandoned writes, or "". It precedes the first write of a session.
-	Backlog string
 	// Returning means that INSERT has the clause RETURNING.
 	Returning bool
 	// LaxReplicas means that a replica may accept a write, and may pass the Guard of its sessions.
 	// The client then calls Session.Leads before each write, and often between reads.
 	LaxReplicas bool
+
+	tallies sync.Map // by address: its *tally
 }
 
 // A Login opens a session. ctx limits only the call.
@@ -68,6 +73,10 @@ type Session interface {
 	Leads(ctx context.Context) (bool, error)
 	// Describe returns the server's product and settings.
 	Describe(ctx context.Context) (Server, error)
+	// Inspect returns the server's Standing, and commits nothing. The error is Misconfigured if a run with that table could harm the server.
+	Inspect(ctx context.Context, table string) (Standing, error)
+	// Busy returns no less than the number of torture's statements that the server performs for other connections, also for closed ones.
+	Busy(ctx context.Context) (int, error)
 	// Broken reports whether the connection has ended.
 	Broken() bool
 	// Close ends the session. The server then rolls an open transaction back.
@@ -103,11 +112,20 @@ func (r *Rows) String() string { return string(r.joined) }
 
 // Connect implements database.Driver.
 func (d *Driver) Connect(_ context.Context, e system.Endpoint) (database.Client, error) {
+	c, err := d.newClient(e)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (d *Driver) newClient(e system.Endpoint) (*client, error) {
 	login, err := d.Login(e)
 	if err != nil {
 		return nil, err
 	}
-	return &client{Driver: d, workload: e.Workload, address: e.Address, link: link{login: login}}, nil
+	admit := func(ctx context.Context) (Session, error) { return d.tallyAt(e.Address).admit(ctx, login) }
+	return &client{Driver: d, workload: e.Workload, address: e.Address, nodes: e.Nodes, link: link{login: admit}}, nil
 }
 
 // Removal implements database.Driver.
