@@ -138,9 +138,17 @@ func (a *asker) decide(b ban, members []int32) *refutation {
 // each transaction of the core.
 const shrunkMax = 64
 
+// The budgets of sharpen's decisions, in the unit of Options.Budget. They are small, because the
+// verdict is settled, and an undecided question only leaves the explanation as it is.
+const (
+	shrinkBudget = 1 // without one transaction of the core
+	renameBudget = 8 // for a weaker ban
+)
+
 // sharpen returns a refutation of the weakest ban that a minimal part of r's core violates. So
 // the anomaly rules out as many models as it can, and has the same kind in its excerpt.
 func (a *asker) sharpen(r *refutation) *refutation {
+	a.budget = min(a.o.Budget, shrinkBudget)
 	if core := r.core(); !r.Minimal && len(core) <= shrunkMax {
 		for _, t := range core {
 			if rest := slices.DeleteFunc(r.core(), func(u int32) bool { return u == t }); len(rest) < len(r.Core) {
@@ -150,6 +158,7 @@ func (a *asker) sharpen(r *refutation) *refutation {
 			}
 		}
 	}
+	a.budget = min(a.o.Budget, renameBudget)
 	for _, b := range a.goal.bans() {
 		// G-cursor and prefix-cycle do not imply the kinds of the stronger bans. Under one of these
 		// names, the anomaly would no longer rule out all models that r does.

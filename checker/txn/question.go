@@ -69,7 +69,8 @@ func (n *numbering) of(v int32) int32 {
 // serializability if only the reads of updates have anti-dependencies.
 type asker struct {
 	*check
-	known graph.Graph // dependencies between all transactions
+	budget int         // of each question, in the unit of Options.Budget
+	known  graph.Graph // dependencies between all transactions
 	// timeline is the first auxiliary vertex of known that stands for a moment of real time. The
 	// earlier ones belong to dependencies through data.
 	timeline int32
@@ -90,7 +91,7 @@ func (c *check) newAsker(level cycles.Level) *asker {
 		b.Reset(len(c.txns))
 		c.addGivenOrders(b)
 	}
-	a := &asker{check: c, timeline: b.Vertex()}
+	a := &asker{check: c, budget: c.o.Budget, timeline: b.Vertex()}
 	if c.lists {
 		c.joinUnread(b)
 		cycles.AddOrders(b, c.txns, level)
@@ -166,7 +167,7 @@ func (a *asker) ask(b ban, members []int32) *question {
 		from, to := a.span(t)
 		q.Hint[v], items = a.likelyCommit(t), items+int(to-from)
 	}
-	q.Budget = int64(min(a.o.Budget, 1<<24)) * int64(stepsAtLeast+stepsPerItem*items)
+	q.Budget = int64(min(a.budget, 1<<24)) * int64(stepsAtLeast+stepsPerItem*items)
 	q.Reads, q.Writes = make([]polygraph.Read, 0, items/2), make([]polygraph.Write, 0, items/2)
 	var known graph.Builder
 	known.Reset(len(members))

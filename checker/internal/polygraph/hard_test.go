@@ -165,6 +165,16 @@ func TestRefutationOutlivesItsBudget(t *testing.T) {
 	}
 }
 
+// Each transaction of this core is needed, and to show that takes a search for each. A larger
+// budget for the verdict does not go into that.
+func TestExplanationHasItsOwnBound(t *testing.T) {
+	p := pigeons(5, 4).problem(Serializable)
+	p.Budget = 1 << 60
+	if r := decide(t, p); r.Verdict != Refuted || r.Minimal {
+		t.Errorf("the verdict is %d, and minimal is %v", r.Verdict, r.Minimal)
+	}
+}
+
 // lateContext ends after some questions.
 type lateContext struct {
 	context.Context

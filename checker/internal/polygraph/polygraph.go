@@ -50,8 +50,8 @@ type Problem struct {
 	// numbers of the transactions serve. For an unknown outcome, the time of the first reader
 	// works best. A bad hint costs steps, but never makes a verdict wrong.
 	Hint []int32
-	// Budget bounds the steps of the search. Core and Proof may take as many again. With 0, the
-	// budget grows with the size of the problem.
+	// Budget bounds the steps of the search. With 0, it grows with the size of the problem.
+	// Core and Proof take at most as many steps again, and far fewer if the search was short.
 	Budget int64
 }
 
@@ -132,8 +132,9 @@ func Decide(ctx context.Context, p Problem) (Result, error) {
 		}
 	case Refuted:
 		var core *history
-		core, r.Minimal = minimise(h, found.suspects, &budget{ctx: ctx, limit: p.Budget - p.Budget/4})
-		r.Core, r.Proof = core.names, prove(core, &budget{ctx: ctx, limit: p.Budget / 4})
+		steps := min(p.Budget, explainBase+explainPerItem*int64(h.size())+b.spent)
+		core, r.Minimal = minimise(h, found.suspects, &budget{ctx: ctx, limit: steps - steps/4})
+		r.Core, r.Proof = core.names, prove(core, &budget{ctx: ctx, limit: steps / 4})
 	}
 	if err := ctx.Err(); err != nil {
 		return Result{}, err
@@ -157,6 +158,13 @@ func Propose(ctx context.Context, p Problem) (order []int32, ok bool) {
 const (
 	baseBudget    = 200_000_000
 	budgetPerItem = 1_000
+)
+
+// A refutation is right without a minimal core and without a proof. So these get only a small base,
+// a share for each item, and as many steps as the search took.
+const (
+	explainBase    = 16_000_000
+	explainPerItem = 200
 )
 
 func (h *history) defaultBudget() int64 { return baseBudget + budgetPerItem*int64(h.size()) }
