@@ -100,6 +100,8 @@ type Result struct {
 	Reasons []Reason `json:"reasons,omitempty"`
 	// Unproven is the reason why a Valid verdict is no proof, with the remedy: the checker
 	// found no anomaly, but its search was incomplete. It is empty if the verdict is exact.
+	// A built-in checker sets it only if the user has asked for less than a proof, as by the
+	// option exact=false. If any other checker sets it, the run or file is Unknown.
 	Unproven string `json:"unproven,omitempty"`
 	// ExcusedKinds are the kinds of the anomalies that Excuse or ExcuseSome has removed, also from parts.
 	ExcusedKinds []string `json:"excused,omitempty"`

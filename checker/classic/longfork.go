@@ -10,6 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/exact"
 	"github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/witness"
@@ -38,7 +39,8 @@ type LongForkOptions struct {
 //	                 two values
 //
 // Only a read that returns some writes of its group, but not all, can be part of a fork.
-// The verdict is Vacuous unless such a read has another to be compared with.
+// The verdict is Vacuous unless such a read has another to be compared with. It is Unknown if
+// groups share registers, since reads of different groups are not compared.
 func LongFork(o LongForkOptions) checker.Checker {
 	return longForkFrom(longForkFlags{LongForkOptions: o})
 }
@@ -47,7 +49,11 @@ func LongFork(o LongForkOptions) checker.Checker {
 type longForkFlags struct {
 	LongForkOptions
 	initial.Option
+	exactOption
 }
+
+// exactOption lets a struct embed two types named Option.
+type exactOption = exact.Option
 
 func longForkFrom(o longForkFlags) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
@@ -63,14 +69,16 @@ func longForkFrom(o longForkFlags) checker.Checker {
 			return r
 		}
 		l.Stats["reads"], l.Stats["early-reads"], l.Stats["late-reads"] = l.reads, l.early, l.late
+		doubt := ""
 		if l.overlap {
 			l.Skipped("forks between reads of different groups, although some groups share registers")
+			doubt = "some groups share registers, and the checker compares only the reads of one group. Choose --checker rw-register --model prefix"
 		}
 		l.stalled().Report(l)
 		if !l.compared {
 			l.Vacuous("no group had two reads of which one returned some writes, but not all")
 		}
-		return l.Result()
+		return o.exactOption.Result(l, doubt)
 	})
 }
 
@@ -83,6 +91,7 @@ func declareLongFork() checker.Declaration {
 		New:   checker.Bind(longForkFrom),
 		Options: map[string]string{
 			"group-size": "how many registers each read returns; without it, as many as the first read",
+			"exact":      exact.Doc,
 			"init":       "what a read returns for a register that is not written yet (default null)",
 		},
 		Example: "--option group-size=3",

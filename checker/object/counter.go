@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
+	"github.com/torture-harness/torture/checker/internal/exact"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/checker/internal/totals"
 	"github.com/torture-harness/torture/checker/internal/witness"
@@ -45,6 +46,7 @@ type CounterOptions struct {
 //
 // An add may complete with the total after it or before it, alone or as [n, total]. Such totals
 // are judged unless reads may lack adds. The verdict is Unknown if their meaning is in doubt.
+// It is also Unknown if the adds of unknown outcome have too many sums to try.
 //
 // An add may take effect from its begin on. It must have taken effect when it has
 // succeeded, and never does if it failed.
@@ -58,13 +60,14 @@ type CounterOptions struct {
 //
 // Counter is Jepsen's checker of the same name, extended to negative numbers. With final
 // reads, it is Maelstrom's checker of the eventual counters g-counter and pn-counter.
-func Counter(o CounterOptions) checker.Checker { return counterFrom(o, nil) }
+func Counter(o CounterOptions) checker.Checker { return counterFrom(o, nil, exact.Option{}) }
 
 // namedCounterOptions are the options of the checker counter. Its init may be an object with a
 // number for each key.
 type namedCounterOptions struct {
 	CounterOptions
 	Init json.RawMessage `json:"init"`
+	exact.Option
 }
 
 func counterByName(o namedCounterOptions) (checker.Checker, error) {
@@ -72,11 +75,11 @@ func counterByName(o namedCounterOptions) (checker.Checker, error) {
 	if o.Init != nil && json.Unmarshal(o.Init, &o.CounterOptions.Init) != nil && json.Unmarshal(o.Init, &byKey) != nil {
 		return nil, fmt.Errorf("option init: got %.80s, want a whole number, or an object with one for each key", o.Init)
 	}
-	return counterFrom(o.CounterOptions, byKey), nil
+	return counterFrom(o.CounterOptions, byKey, o.Option), nil
 }
 
 // counterFrom is Counter with initial values for single keys, by their names.
-func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
+func counterFrom(o CounterOptions, inits map[string]int64, exactness exact.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		f := witness.Find(ctx, declareCounter(), h)
 		if o.Init != 0 && o.Initial != 0 && o.Init != o.Initial {
@@ -119,7 +122,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 				return f.Unknown(err)
 			}
 		}
-		all.finish()
+		doubt := all.finish()
 		all.judgeTotals()
 		all.reportLagging()
 		if len(others) > 0 {
@@ -138,7 +141,7 @@ func counterFrom(o CounterOptions, inits map[string]int64) checker.Checker {
 		case !all.tested:
 			f.Vacuous("no read had to reflect an add")
 		}
-		return f.Result()
+		return exactness.Result(f, doubt)
 	})
 }
 
@@ -151,6 +154,7 @@ func declareCounter() checker.Declaration {
 		New:   checker.BindChecked(counterByName),
 		Options: map[string]string{
 			"init":    "the initial value, or an object with one for each key",
+			"exact":   exact.Doc,
 			"initial": "another name of init, for one value",
 			"strict":  "true if no read may lack adds, not even before the final reads",
 		},
@@ -192,12 +196,13 @@ func (s *counters) reportLagging() {
 	}
 }
 
-// finish judges the sums of the final reads, and says which sums were not judged.
-func (s *counters) finish() {
+// finish judges the sums of the final reads, and says which sums were not judged. If the search for sums
+// gives up, finish returns the reason.
+func (s *counters) finish() (doubt string) {
 	const subset = "whether a subset of the adds amounts to the number read"
 	if !s.final {
 		s.Skipped(subset)
-		return
+		return ""
 	}
 	judged := false
 	for _, key := range slices.Sorted(maps.Keys(s.byKey)) {
@@ -207,16 +212,17 @@ func (s *counters) finish() {
 		}
 		judged = true
 		if s.Key = display.Name(string(s.h.Key(c.finals[0].begin))); !s.judgeSums(c) {
-			s.Skipped(subset + ": the adds of unknown outcome have too many sums")
-			return
+			s.Skipped(subset)
+			return "the adds of unknown outcome have too many sums to try. Add smaller numbers"
 		}
 	}
 	if !judged {
 		s.Skipped(subset)
-		return
+		return ""
 	}
 	s.Looked("whether each final read is a possible sum of the adds")
 	s.Skipped(subset + ", before the final reads")
+	return ""
 }
 
 // judgeTotals reports the adds whose results are out of bounds.

@@ -36,9 +36,19 @@ const (
 // judgeSums reports the final reads of c that are not the sum of the adds that succeeded
 // before them, and some of the others. The result is false if it gave up.
 func (s *counters) judgeSums(c *counter) bool {
-	var acks []int
+	// Most adds precede all final reads. They are summed once, so that a long history costs no work.
+	first := slices.MinFunc(c.finals, func(a, b finalRead) int { return cmp.Compare(a.begin, b.begin) }).begin
+	var (
+		early int64
+		late  []counterAdd
+		acks  []int
+	)
 	for _, a := range c.adds {
-		acks = append(acks, a.acked)
+		if a.acked < first {
+			early += a.n
+		} else {
+			late, acks = append(late, a), append(acks, a.acked)
+		}
 	}
 	slices.Sort(acks)
 	var (
@@ -49,10 +59,10 @@ func (s *counters) judgeSums(c *counter) bool {
 	known := [2]int{-1, -1} // the numbers of adds that possible is for: certain ones, and all
 	for _, r := range c.finals {
 		acked, _ := slices.BinarySearch(acks, r.begin)
-		begun := sort.Search(len(c.adds), func(i int) bool { return c.adds[i].begin > r.end })
+		begun := sort.Search(len(late), func(i int) bool { return late[i].begin > r.end })
 		if known != [2]int{acked, begun} {
-			known, certain, optional = [2]int{acked, begun}, 0, nil
-			for _, a := range c.adds[:begun] {
+			known, certain, optional = [2]int{acked, begun}, early, nil
+			for _, a := range late[:begun] {
 				if a.acked < r.begin {
 					certain += a.n
 				} else {

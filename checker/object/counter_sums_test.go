@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,7 +69,7 @@ func TestEventualCounter(t *testing.T) {
 		{CounterOptions{Init: 1, Initial: 2}, "0 add 1", ": unknown"},
 		{CounterOptions{}, "0 add 1 @c; 0 add? 4 @a; 0 add? 3 @b; 9 read 3 @b; 9 read 3 @a", "a: op 4, a final read"},
 		{CounterOptions{}, "0 add? 4; 9 read 4; 0 add? 3; 9 read 3; 0 add 1; 9 read 5", ": valid"},
-		{CounterOptions{}, strings.Join(scattered, "; ") + "; 9 read 1", "too many sums"},
+		{CounterOptions{}, strings.Join(scattered, "; ") + "; 0 add 1; 9 read 2", ": unknown"},
 	} {
 		h := withFinalReads(t, test.calls)
 		r := Counter(test.o).Check(t.Context(), h)
@@ -76,6 +77,19 @@ func TestEventualCounter(t *testing.T) {
 		if said := fmt.Sprintf(": %v %s %v %s", r.Verdict, r.Checked, r.Anomalies, r.Unchecked); !strings.Contains(said, test.says) {
 			t.Errorf("%s%s, want %s", test.calls, said, test.says)
 		}
+	}
+}
+
+// The adds before the final phase take none of the work, so a long history does not exhaust it.
+func TestSumsOfALongHistory(t *testing.T) {
+	const adds, tests = 20_000, 300
+	calls := slices.Repeat([]string{"0 add 1"}, adds)
+	for i := range tests {
+		calls = append(calls, fmt.Sprint("9 read ", adds+i), "0 add 1")
+	}
+	r := Counter(CounterOptions{}).Check(t.Context(), withFinalReads(t, strings.Join(calls, "; ")))
+	if r.Verdict != checker.Valid {
+		t.Errorf("%v: %s", r.Verdict, r.Why)
 	}
 }
 

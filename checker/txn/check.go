@@ -31,7 +31,6 @@ type check struct {
 	undecided     []string // prohibited kinds whose search exceeded its budget
 	satisfied     []ban    // bans for which an order of the writes was found
 	doubt         string   // why a valid verdict is no proof, with the remedy
-	exhausted     bool     // the search for an order of the writes exceeded its budget
 	auxiliary     bool     // the check serves that of a weaker model, which tries the other models itself
 	followsSpread bool     // the result is the checker's own, and so needs judgeSpread
 	failure       error    // error of a search for an order
@@ -258,22 +257,31 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 		f.Undecided(reason.Independent(f.Stats, "the search for "+plural.List(c.undecided, "and")+" "+c.exceeded()))
 	case c.reads == 0:
 		f.Vacuous("no " + strings.TrimSuffix(objects, "s") + " was read")
-	case c.writes == 0:
+	case c.writes == 0 && c.reads < spread.Enough: // no load, but a few reads that look for invented values
 		c.doubt = ""
 		f.Skipped("isolation of writes: no transaction tried one")
-	case c.o.Exact:
-		f.Undecided(c.doubt)
+	case !c.readsWrittenKey():
+		f.Vacuous("no " + strings.TrimSuffix(objects, "s") + " was both written and read")
 	}
-	r := f.Result()
-	if c.followsSpread && (r.Verdict == checker.Valid || r.Verdict == checker.Vacuous) {
+	if v := f.Result().Verdict; c.followsSpread && (v == checker.Valid || v == checker.Vacuous) {
 		c.judgeSpread(f)
-		r = f.Result()
 	}
-	if r.Verdict == checker.Valid {
-		r.Unproven = c.doubt
-	}
+	r := c.o.exactness().Result(f, c.doubt)
 	if len(files) > 0 {
 		r.Files = files
 	}
 	return r
+}
+
+// readsWrittenKey reports whether a read that counts is of a key that some transaction tried to write, or that
+// has an initial value.
+func (t *table) readsWrittenKey() bool {
+	writes := func(m int32) bool { return t.mops[m].is(isWrite) }
+	reads := func(m int32) bool { return !writes(m) && t.about[t.mops[m].txn].answered }
+	for key := range int32(len(t.keys)) {
+		if (t.inits[key] != nil || slices.ContainsFunc(t.onKey(key), writes)) && slices.ContainsFunc(t.onKey(key), reads) {
+			return true
+		}
+	}
+	return false
 }

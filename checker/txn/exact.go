@@ -104,7 +104,7 @@ func (c *check) searchOrders() *refutation {
 		case polygraph.Refuted:
 			return a.sharpen(r)
 		case polygraph.Undecided:
-			c.doubt, c.exhausted = "the search for an order of the writes "+c.exceeded(), true
+			c.doubt = "the search for an order of the writes " + c.exceeded()
 		case polygraph.Satisfied:
 			c.satisfied = append(c.satisfied, b)
 		}

@@ -110,7 +110,7 @@ func TestSimulatedDatabasesAreProven(t *testing.T) {
 	}
 }
 
-// A verdict that is not exact is valid with a reason, or unknown with the option exact.
+// A verdict that is not exact is unknown, or valid with a reason if the user has asked for less.
 func TestUnproven(t *testing.T) {
 	blind := checkertest.Compactly(t, twoWriters)
 	hard := bySession(t, simulated(t, "rw-register", "serializable", 3000, func(o *synth.Options) { o.Info = 0 }))
@@ -124,11 +124,15 @@ func TestUnproven(t *testing.T) {
 		{Options{Model: "update-atomic"}, blind, "does not look for conflicts of writers"},
 		{Options{Models: []string{}, Anomalies: []string{"G-single"}}, blind, "only if G1c is prohibited too"},
 	} {
-		r := RWRegister(c.o).Check(t.Context(), c.h)
+		waived := c.o
+		if c.o.Lattice != "elle" {
+			waived.exact.Exact = new(false)
+		}
+		r := RWRegister(waived).Check(t.Context(), c.h)
 		if r.Verdict != checker.Valid || !strings.Contains(r.Unproven, c.says) || len(r.Unchecked) == 0 {
 			t.Errorf("%+v: %v %s, unproven %q, unchecked %q", c.o, r.Verdict, r.Why, r.Unproven, r.Unchecked)
 		}
-		c.o.Exact = true
+		c.o.Exact = c.o.Lattice == "elle"
 		if r := RWRegister(c.o).Check(t.Context(), c.h); r.Verdict != checker.Unknown || !strings.Contains(r.Why, c.says) || r.Unproven != "" {
 			t.Errorf("%+v: %v %s, unproven %q", c.o, r.Verdict, r.Why, r.Unproven)
 		}

@@ -114,7 +114,7 @@ func (g goal) untested(model string) (phenomenon, stronger string) {
 // remedy returns the end of a sentence about untested phenomena.
 func (g goal) remedy() string {
 	if g.extends() {
-		return ", and could not prove a stronger model instead"
+		return ", and could not prove a stronger model instead. Choose a model that is fully supported"
 	}
 	return ". Choose the lattice extended"
 }

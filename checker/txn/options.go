@@ -7,6 +7,7 @@ import (
 	"maps"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/exact"
 	start "github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
@@ -35,7 +36,8 @@ type Options struct {
 	// the searches for G-single, for violations of causality and for an order of the writes can
 	// exceed it.
 	Budget int
-	// Exact makes the verdict Unknown where it would be Valid with Result.Unproven.
+	// Exact demands a proof under the Lattice "elle" too, so that the verdict is Unknown where it
+	// would be Valid with Result.Unproven. The extended lattice always demands a proof.
 	Exact bool
 
 	// EachList means that the models hold only for each list by itself. RWRegister ignores it.
@@ -43,7 +45,16 @@ type Options struct {
 	// Sources order the values of a register. ListAppend ignores them.
 	Sources
 
-	init start.Values
+	init  start.Values
+	exact exact.Option
+}
+
+// exactness returns whether a valid verdict needs a proof. Whoever chooses Elle's lattice asks for Elle's verdict.
+func (o Options) exactness() exact.Option {
+	if o.Lattice == "elle" && o.exact.Exact == nil {
+		return exact.Option{Exact: &o.Exact}
+	}
+	return o.exact
 }
 
 // Sources are facts that order the values of each register. The checker trusts them.
@@ -71,14 +82,14 @@ type flags struct {
 	Instant    *bool        `json:"instant"`
 	Timestamps bool         `json:"timestamps"`
 	Budget     int          `json:"budget"`
-	Exact      bool         `json:"exact"`
+	Exact      *bool        `json:"exact"`
 	start.Option
 }
 
 func (f flags) options() Options {
 	return Options{
 		Model: f.Model, Models: f.Models, Anomalies: f.Anomalies, Lattice: f.Lattice,
-		Instant: f.Instant != nil && *f.Instant, Timestamps: f.Timestamps, Budget: f.Budget, Exact: f.Exact, init: f.Init,
+		Instant: f.Instant != nil && *f.Instant, Timestamps: f.Timestamps, Budget: f.Budget, init: f.Init, exact: exact.Option{Exact: f.Exact},
 	}
 }
 
@@ -117,7 +128,7 @@ func describe(own map[string]string) map[string]string {
 		"instant":    "true if completions without an invocation are ordered by real time",
 		"timestamps": "true if completions have the fields start-ts and commit-ts of snapshot isolation",
 		"budget":     "how often a search may pass over the history (default 256)",
-		"exact":      "true for the verdict unknown if validity is not proven",
+		"exact":      exact.Doc,
 	})
 	return own
 }

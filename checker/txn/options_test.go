@@ -90,6 +90,7 @@ func TestOptions(t *testing.T) {
 		{"list-append", `{"model":"PL-SI"}`, skew, "unchecked: ."},
 		{"list-append", `{}`, `0 txn [["append",1,1]]`, "vacuous; no list was read"},
 		{"list-append", `{}`, `0 txn [["r",1,[]]]`, "valid; unchecked: real-time; isolation of writes"},
+		{"list-append", `{}`, `0 txn [["append",1,1]]; 0 txn [["r",2,[]]]`, "vacuous; no list was both written and read"},
 		{"list-append", `{}`, `0 txn [["append",1,"a,b"]]; 0 txn [["append",1,[1,{"x":"]"}]]]; 0 txn [["r",1,["a,b",[1,{"x":"]"}]]]]`, "valid; "},
 		{"list-append", `{}`, `0 txn [["append",1,1]]; 1 txn [["append",1,12]]; 2 txn [["r",1,[1]]]; 3 txn [["r",1,[12]]]`, "invalid incompatible-order"},
 		{"list-append", `{}`, `0 txn [["append",1,1]]; 0 txn [["append",1,1]]`, "unknown; duplicate-appends: op 1 appends 1 to 1 again, after op 0"},

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/cycles"
@@ -34,6 +35,7 @@ func (c *check) orderValues() error {
 		orders    []order
 		cases     cases
 		unordered bool
+		crowded   bool
 		err       error
 	}
 	bounds := c.shards()
@@ -45,6 +47,7 @@ func (c *check) orderValues() error {
 		for key := bounds[i]; key < bounds[i+1] && r.err == nil; key++ {
 			r.err = o.orderKey(key, sources)
 			r.orders, r.unordered = append(r.orders, o.orders...), r.unordered || !o.total()
+			r.crowded = r.crowded || o.crowded
 			c.orderStart[key+1] = int32(len(o.orders))
 		}
 	})
@@ -58,6 +61,9 @@ func (c *check) orderValues() error {
 		}
 		c.orders, c.unordered = append(c.orders, r.orders...), c.unordered || r.unordered
 		c.cases.merge(&r.cases)
+		if r.crowded && !c.goal.prohibited["G-single-item-realtime"] { // such a model implies the option
+			c.doubt = fmt.Sprintf("linearizable-keys orders at most %d concurrent transactions of a key. Use fewer clients, or more keys", frontierMax)
+		}
 	}
 	return nil
 }
@@ -81,7 +87,8 @@ type orderer struct {
 	cases    *cases
 
 	orders     []order
-	values     int // number of the register's values; the pos of each write is its vertex
+	crowded    bool // orderByTime has left out orders of the register, because of frontierMax
+	values     int  // number of the register's values; the pos of each write is its vertex
 	builder    graph.Builder
 	graph      graph.Graph
 	components graph.Components
@@ -90,7 +97,7 @@ type orderer struct {
 // orderKey sets o.orders for a key, sorted by earlier and later, without repetitions.
 func (o *orderer) orderKey(key int32, sources []source) error {
 	all := o.onKey(key)
-	o.orders, o.values = o.orders[:0], 0
+	o.orders, o.values, o.crowded = o.orders[:0], 0, false
 	for _, m := range all {
 		if o.installs(m) {
 			o.mops[m].pos = int32(o.values)

@@ -104,6 +104,7 @@ func (o *orderer) orderByTime(visits []visit) {
 				from++
 			}
 		}
+		o.crowded = o.crowded || to-from > frontierMax
 		for _, before := range ended[max(from, to-frontierMax):to] {
 			o.order(before.last, v.first, linearizableKeys)
 		}

@@ -1,6 +1,9 @@
 package txn
 
-import "github.com/torture-harness/torture/checker"
+import (
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/exact"
+)
 
 // fallbacks are the models that are tried if a search exceeds its budget. Sessions and real time
 // leave fewer orders of the writes open, so the search of a stronger model is often much shorter.
@@ -13,10 +16,10 @@ var fallbacks = []string{
 // time for a history that no model decides.
 const undecidedFallbacksMax = 2
 
-// provenStronger returns a proven model that implies the goal, if a search for the goal itself has
-// exceeded its budget. Otherwise it returns "".
+// provenStronger returns a proven model that implies the goal, if the check of the goal itself was
+// incomplete. Otherwise it returns "".
 func (c *check) provenStronger() string {
-	open := (c.exhausted || len(c.undecided) > 0) && !c.invalid()
+	open := (c.doubt != "" || len(c.undecided) > 0) && !c.invalid()
 	if !open || c.auxiliary || !c.goal.extends() {
 		return ""
 	}
@@ -63,7 +66,7 @@ func (c *check) rulesOut(model string) bool {
 // checkOf returns a new check of another model, whose verdict is Valid only with a proof.
 func (c *check) checkOf(model string) *check {
 	o := c.o
-	o.Model, o.Models, o.Anomalies, o.Exact = model, nil, nil, true
+	o.Model, o.Models, o.Anomalies, o.Exact, o.exact = model, nil, nil, true, exact.Option{}
 	g, _ := newGoal(o)
 	return newCheck(c.ctx, c.d, o, g)
 }

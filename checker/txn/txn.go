@@ -29,8 +29,8 @@ func ListAppend(o Options) checker.Checker { return orUnknown(newListAppend(o)) 
 // them: txn [["w", key, value], ["r", key, value], …]. null is the initial value.
 //
 // Every anomaly that it reports is real. Models above causal consistency need a search for an
-// order of the writes. If that exceeds its budget, the verdict is Valid with Result.Unproven, or
-// Unknown under Options.Exact. If o is invalid, the verdict is Unknown.
+// order of the writes. If that exceeds its budget, the verdict is Unknown. So it is if o is
+// invalid.
 func RWRegister(o Options) checker.Checker { return orUnknown(newRWRegister(o)) }
 
 // Appends returns the checker ListAppend for strict serializability, under the name append.

@@ -87,7 +87,7 @@ func (f *Findings) Reportf(name string, ops []int, detail Detail, format string,
 
 func isInitial(op int) bool { return op == initial.Op }
 
-// Result returns the verdict and the findings. It must be called only once.
+// Result returns the verdict and the findings.
 func (f *Findings) Result() checker.Result {
 	for _, name := range slices.Sorted(maps.Keys(f.kinds)) {
 		for _, d := range f.kinds[name].first {
@@ -99,6 +99,7 @@ func (f *Findings) Result() checker.Result {
 		}
 		f.Omit(name, f.kinds[name].count-len(f.kinds[name].first))
 	}
+	clear(f.kinds)
 	return f.Findings.Result()
 }
 

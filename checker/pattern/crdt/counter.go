@@ -21,6 +21,15 @@ type counter struct {
 	updates      []*update
 	unreplayable sums // possible sums of the updates with unknown fields
 	twice        repetition
+	approximated bool // a read was compared with approximate sums
+}
+
+// doubt returns why the checks of the counter were incomplete, or "".
+func (c *counter) doubt() string {
+	if !c.approximated {
+		return ""
+	}
+	return "the updates that may or may not count have too many sums to try. Add smaller numbers"
 }
 
 func (c *counter) supports(f string) bool { return f == "add" }
@@ -73,6 +82,7 @@ func (c *counter) compare(f *checker.Findings, r *read, incomplete bool) {
 		}
 		return
 	}
+	c.approximated = c.approximated || c.unreplayable.approximate
 	if !c.unreplayable.has(r.total - c.total) {
 		f.Addf("wrong-value", []int{r.end}, "%s read %d in op %d, but the updates that it had received add up to %d, and no other updates to the missing %d",
 			r.node, r.total, r.end, c.total, r.total-c.total)
@@ -96,9 +106,7 @@ func (c *counter) judge(f *checker.Findings, x *object) {
 			perhaps.add(u.amount)
 		}
 	}
-	if perhaps.approximate {
-		f.Skipped("exact final totals: too many updates may or may not count")
-	}
+	c.approximated = c.approximated || perhaps.approximate && slices.ContainsFunc(x.reads, func(r *read) bool { return r.final })
 	var least, most int64 // sums of the negative and of the positive updates that had begun
 	begun := 0
 	for _, r := range slices.SortedFunc(slices.Values(x.reads), func(a, b *read) int { return cmp.Compare(a.end, b.end) }) {

@@ -3,11 +3,14 @@
 package crdt
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/checker/internal/exact"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/kinds"
@@ -88,8 +91,22 @@ var dataTypes = []string{"g-counter", "pn-counter", "lww-counter", "g-set", "or-
 //
 // Convergence is judged only if clients read the final state after all faults have ended. This
 // concerns divergence, undelivered, lost-add, lost-write, remove-ignored, resurrected and
-// wrong-total.
-func Check(o Options) checker.Checker {
+// wrong-total. The verdict is Unknown if the updates of a counter have too many sums to try.
+func Check(o Options) checker.Checker { return checkBy(flags{Options: o}) }
+
+// flags are the options of the checker, as --option names them.
+type flags struct {
+	Options
+	exact.Option
+}
+
+// UnmarshalJSON reads both parts. The method of Options would skip the other one.
+func (f *flags) UnmarshalJSON(b []byte) error {
+	return cmp.Or(json.Unmarshal(b, &f.Options), json.Unmarshal(b, &f.Option))
+}
+
+func checkBy(given flags) checker.Checker {
+	o := given.Options
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		f := checker.Find(declare())
 		f.Permit("stale-read")
@@ -109,6 +126,7 @@ func Check(o Options) checker.Checker {
 		}
 		judgeRefusals(f, h, o)
 		updates, reads, final, vectors, incomplete, late := 0, 0, 0, 0, 0, false
+		doubt := ""
 		for _, x := range objects {
 			f.Key = x.key
 			x.judgeClients(f)
@@ -116,6 +134,9 @@ func Check(o Options) checker.Checker {
 			x.judgeProgress(f, h, o.Progress)
 			if x.hidesLoss(o.Kind) {
 				f.Stalled("acknowledged updates have no dot, and a final read does not include them all: a replica that drops updates would pass")
+			}
+			if c, searches := x.datatype.(interface{ doubt() string }); searches {
+				doubt = cmp.Or(doubt, c.doubt())
 			}
 			updates += len(x.updates)
 			reads += len(x.reads)
@@ -157,7 +178,7 @@ func Check(o Options) checker.Checker {
 		case reads == 0:
 			f.Vacuous("no read succeeded")
 		}
-		return f.Result()
+		return given.Result(f, doubt)
 	})
 }
 
@@ -170,11 +191,12 @@ func declare() checker.Declaration {
 		Looks:   "whether the values read were written, or lie within a counter's bounds",
 		Records: true,
 		Fields:  []string{"dot", "vv", "observed", "ts", "ctx"},
-		New:     checker.Bind(Check),
+		New:     checker.Bind(checkBy),
 		Options: map[string]string{
 			"kind":     "data type: g-counter (default), pn-counter, lww-counter, g-set, or-set, lww-register, mv-register or rga",
 			"missing":  "error with which a replica of an rga refuses an update of an element that it lacks; needs durable",
 			"progress": `time within which a replica must get an update from replicas in contact with it, even during faults, such as "5s"`,
+			"exact":    exact.Doc,
 			"durable":  "true if a node still knows after a crash what it had shown",
 		},
 		Example: "--option kind=or-set",

@@ -18,6 +18,9 @@ type Reason struct {
 // or lacks acknowledged data, without a proof that it breaks its guarantee.
 const Standstill = "standstill"
 
+// NoRound is the code of the reason of a vacuous verdict if a sequence has completed no round.
+const NoRound = "no-round"
+
 // These entries of Result.Unchecked are amended by workloads, which therefore share their words with the checkers.
 const (
 	QueueOrder     = "when and in which order elements came out"
@@ -36,6 +39,12 @@ func Independent(stats map[string]any, why string) string {
 	}
 	return why
 }
+
+// NotProven begins the reason of an unknown verdict if a check has found no anomaly, but was incomplete.
+const NotProven = "no anomaly was found, but validity is not proven: "
+
+// WaivedStat names the statistic of a result whose user has accepted the verdict valid without a proof.
+const WaivedStat = "proof-waived"
 
 // TestedStat names the statistic of the part recovery that lists the nodes whose test requests were read back. Only
 // package verdict knows whether the workload's checker has judged these reads, so it adds TestedWrites to the result.

@@ -117,7 +117,7 @@ func statusOf(r checker.Result) (_ Status, why string) {
 	case r.Verdict == checker.Unknown:
 		return Undecided, r.Why
 	case r.Unproven != "":
-		return Undecided, "no anomaly was found, but validity is not proven: " + r.Unproven
+		return Undecided, reason.NotProven + r.Unproven
 	}
 	return Satisfied, ""
 }
@@ -163,10 +163,14 @@ func outermost(all []Standing, beyond func(other, model string) bool) []Standing
 
 // Verdict returns the verdict of the command.
 //
-// If the family has a claimed model, it is that model's. Otherwise it is Valid if each model that
-// could be asked is decided, and at least one is satisfied. It is Invalid if all are violated.
+// If the family has a claimed model, it is that model's, which needs a proof unless the user has waived that.
+// Otherwise it is Valid if each model that could be asked is decided,
+// and at least one is satisfied. It is Invalid if all are violated.
 func (c Classification) Verdict() checker.Verdict {
 	if s := c.claimed(); s != nil {
+		if s.Status == Undecided && s.Result.Stats[reason.WaivedStat] != nil {
+			return s.Result.Verdict
+		}
 		return s.Status.verdict()
 	}
 	for _, status := range []Status{Undecided, Vacuous, Satisfied, Violated} {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // families returns the families that have several models.
@@ -97,6 +98,21 @@ func TestVerdict(t *testing.T) {
 		})
 		if c.Verdict() != test.want || c.Headline() != test.headline {
 			t.Errorf("%+v: %s, %s", test, c.Verdict(), c.Headline())
+		}
+	}
+}
+
+func TestClaimNeedsNoProofIfWaived(t *testing.T) {
+	f, err := objects("set").claiming("eventual")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, stats := range map[checker.Verdict]map[string]any{checker.Unknown: nil, checker.Valid: {reason.WaivedStat: true}} {
+		c := Search(t.Context(), f, func(Model) checker.Result {
+			return checker.Result{Verdict: checker.Valid, Unproven: "budget", Stats: stats}
+		})
+		if c.Verdict() != want {
+			t.Errorf("with the statistics %v: %v, want %v", stats, c.Verdict(), want)
 		}
 	}
 }

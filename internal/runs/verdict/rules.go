@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 )
 
@@ -136,6 +137,9 @@ var rules = []rule{
 		says: func(e *evidence, _ anomaly) string {
 			return fmt.Sprintf("the load ended early for the anomaly %.100s, which this check does not report", e.endedFor())
 		}},
+	{code: "unproven", effect: unknown,
+		when: func(e *evidence) bool { return e.r.Verdict == checker.Valid && unwaivedDoubt(e.r) != "" },
+		says: func(e *evidence, _ anomaly) string { return reason.NotProven + unwaivedDoubt(e.r) }},
 	{code: "incomplete", effect: unknown,
 		when: (*evidence).incomplete,
 		says: func(e *evidence, _ anomaly) string {
@@ -168,6 +172,21 @@ var rules = []rule{
 }
 
 const noLeader = "no node ever passed the probe leader"
+
+// unwaivedDoubt returns the first Result.Unproven in r whose checker the user has not asked for less than a proof, or "".
+func unwaivedDoubt(r checker.Result) string {
+	inherited := false
+	for _, part := range r.Parts {
+		if doubt := unwaivedDoubt(part); doubt != "" {
+			return doubt
+		}
+		inherited = inherited || part.Unproven != ""
+	}
+	if inherited || r.Stats[reason.WaivedStat] != nil {
+		return ""
+	}
+	return r.Unproven
+}
 
 // fixed returns a sentence without values.
 func fixed(sentence string) func(*evidence, anomaly) string {

@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/loadend"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
@@ -79,6 +80,13 @@ type example struct {
 	says string // a part of the reasons, the anomalies or the unchecked properties
 }
 
+// unproven returns a checker that finds every history valid, without a proof.
+func unproven(stats map[string]any) checker.Checker {
+	return checker.Func(func(context.Context, histories.History) checker.Result {
+		return checker.Result{Checker: "search", Verdict: checker.Valid, Unproven: "out of budget", Stats: stats}
+	})
+}
+
 func examples() []example {
 	load := histories.Encode(histories.Load{Ready: 40, Processors: 2, For: 20 * time.Second})
 	busy := []histories.Op{{Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: load}}
@@ -114,6 +122,8 @@ func examples() []example {
 		{name: "an object is gone", c: external, health: finds("recovery", "lost-object", "", 0), want: checker.Invalid},
 		{name: "still running", c: Circumstances{Ongoing: true}, health: stuck, want: checker.Unknown, rule: "ongoing"},
 		{name: "the load ended for a violation", c: real, ops: ended, workload: finds("work", "lost", "", 1), health: noKill, want: checker.Invalid, rule: "load-ended"},
+		{name: "a search gave up", workload: unproven(nil), want: checker.Unknown, rule: "unproven", says: "out of budget"},
+		{name: "the user needs no proof", workload: unproven(map[string]any{reason.WaivedStat: true}), want: checker.Valid},
 		{name: "nothing else is amiss", c: real, ops: ended, want: checker.Vacuous, rule: "violation-gone"},
 		{name: "the file of such a run", c: Circumstances{File: true}, ops: ended, want: checker.Vacuous, rule: "violation-gone"},
 		{name: "the violation is gone", c: real, ops: ended, health: noKill, want: checker.Vacuous, says: "no kill fault was injected"},
