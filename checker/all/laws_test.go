@@ -133,6 +133,22 @@ func TestLawValidCouldHaveFailed(t *testing.T) {
 	})
 }
 
+func TestLawBlindHistoriesAreVacuous(t *testing.T) {
+	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
+		if string(e.Options["drained"]) == "true" {
+			return // the user vouches for the final reads, so a message that none has returned is lost
+		}
+		for name, h := range e.Blind() {
+			if r := c.Check(t.Context(), h); r.Verdict != checker.Vacuous || r.Why == "" {
+				t.Errorf("%s: %s", name, outline(r))
+			}
+		}
+		if r := c.Check(t.Context(), e.OnlyWrites()); e.WritesTell && r.Verdict != checker.Valid {
+			t.Errorf("writes with results are %s", outline(r))
+		}
+	})
+}
+
 // A store that answers all requests has been tested enough, so its defect makes no history vacuous.
 func TestLawStandstillIsNotVacuous(t *testing.T) {
 	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {

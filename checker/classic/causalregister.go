@@ -39,6 +39,9 @@ func causalRegisterChecker() checker.Checker {
 			c.Skipped(fmt.Sprintf("the rest of sessions that ended in a call of unknown outcome (%d)", c.lostSessions))
 		}
 		c.stalled().Report(c)
+		if !slices.ContainsFunc(slices.Collect(h.Spans()), func(s histories.Span) bool { return h.F(s.Begin) == "write" }) {
+			c.Vacuous("nothing was written")
+		}
 		if c.reads == 0 {
 			c.Vacuous("no read returned a value")
 		}

@@ -77,7 +77,7 @@ func simulateLinkedSession(r *rand.Rand, wrong func() bool) (ops []histories.Op)
 
 // defineLinkedSession looks for the shortest prefix of the calls that no register explains.
 func defineLinkedSession(calls []histories.Call, o *outcome) {
-	o.vacuous = true
+	o.vacuous, o.unwritten = true, len(where(calls, "write", ok, fail, info)) == 0
 	number := func(value json.RawMessage) int { n, _ := strconv.Atoi(string(value)); return n }
 	for i, c := range calls {
 		if c.Complete.Type != ok {

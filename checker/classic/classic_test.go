@@ -20,6 +20,7 @@ import (
 
 // outcome is what a definition says about a history.
 type outcome struct {
+	untaken   bool                // no dequeue or drain of a queue succeeded
 	kinds     map[string]int      // number of anomalies
 	ops       map[string][]string // of each anomaly, for the kinds that report has counted
 	stats     map[string]int      // some of Result.Stats
@@ -69,6 +70,7 @@ func (o *outcome) merge(other outcome) {
 	}
 	o.permitted, o.unknown, o.unread = other.permitted, o.unknown || other.unknown, o.unread || other.unread
 	o.vacuous, o.unwritten = o.vacuous && other.vacuous, o.unwritten && other.unwritten
+	o.untaken = o.untaken && other.untaken
 	o.invented, o.writes = o.invented || other.invented, o.writes+other.writes
 }
 
@@ -79,6 +81,8 @@ func (o outcome) verdict() checker.Verdict {
 		}
 	}
 	switch {
+	case o.untaken:
+		return checker.Vacuous
 	case o.unknown || o.invented && o.writes >= spread.Enough:
 		return checker.Unknown
 	case o.vacuous || o.unwritten || o.unread:
@@ -126,7 +130,7 @@ func agree(t *testing.T, kinds []string, choose func(r *rand.Rand) subject) {
 		}
 		h := build(t, interleaved(r, keys, objects))
 		res, want := s.Check(t.Context(), h), newOutcome("", h.Len())
-		want.vacuous, want.unwritten = true, true
+		want.vacuous, want.unwritten, want.untaken = true, true, true
 		for _, key := range keys {
 			o := newOutcome(key, h.Len())
 			s.define(slices.DeleteFunc(h.Calls(), func(c histories.Call) bool { return strings.Trim(string(c.Invoke.Key), `"`) != key }), &o)

@@ -22,7 +22,7 @@ func TestFinalDequeues(t *testing.T) {
 		{"n1 null; n1 timeout", false, "invalid: 2 enqueued elements (1, 2) did not come out"},
 		{"n1 1; n1 null; n2 refused", false, "unknown: possibly lost: 2; the final dequeues never found the queue empty at n2"},
 		{"n2 null; n1 1; n1 null", false, "unknown: possibly lost: 2; the final dequeues never found the queue empty at n2"},
-		{"n1 not-leader", false, "unknown: possibly lost: 1, 2; the final dequeues never"},
+		{"n1 not-leader", false, "vacuous: no dequeue or drain succeeded"},
 		{"n1 1; n1 timeout; n1 null", false, "unknown: possibly lost: 2; dequeues of unknown outcome"},
 		{"n1 1; n1 timeout; n1 null", true, "valid"},
 		{"n1 1; n1 timeout", true, "unknown"},

@@ -42,7 +42,9 @@ func queueFrom(o initial.Option) checker.Checker {
 		}
 		c.Stats["enqueues"], c.Stats["dequeues"] = enqueues, dequeues
 		c.Skipped("lost elements (--checker total-queue) and the order of elements (--checker linearizable --option model=queue)")
-		stalledQueue(h).Report(c)
+		if takes.Answered(h) {
+			stalledQueue(h).Report(c)
+		}
 		spread.SplitQueue(h, "enqueue", "dequeue").Report(c)
 		if dequeues == 0 {
 			c.Vacuous("no element was dequeued")

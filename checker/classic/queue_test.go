@@ -159,6 +159,7 @@ func TestTotalQueueAgreesWithDefinition(t *testing.T) {
 			if certain && len(excuses) > 0 && short > len(excuses) {
 				o.report("lost", proof...)
 			}
+			o.untaken = len(where(calls, "dequeue", ok))+len(where(calls, "drain", ok)) == 0
 			o.unknown, o.vacuous = o.stats["missing"] > 0, o.stats["acknowledged"]+o.stats["dequeued"] == 0
 		}}
 	})

@@ -35,7 +35,11 @@ func (c *causalRegister) stalled() spread.Finding {
 		}
 		return spread.GetsNothing
 	})
-	return spread.Gravest(spread.TooLittle(spread.Reads("read", "read-init").Unserved(h)), drought)
+	reads := spread.Reads("read", "read-init")
+	if !reads.Answered(h) {
+		return spread.TooLittle("no read succeeded")
+	}
+	return spread.Gravest(spread.TooLittle(reads.Unserved(h)), drought)
 }
 
 func (l *longFork) stalled() spread.Finding {

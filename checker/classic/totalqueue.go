@@ -56,6 +56,9 @@ type totalQueueFlags struct {
 	initial.Option
 }
 
+// takes are the operations that show what a queue holds.
+var takes = spread.Reads("dequeue", "drain")
+
 func totalQueueFrom(o TotalQueueOptions, init initial.Option) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		t := totalQueue{check: begin(ctx, declareTotalQueue(), h).from(init), TotalQueueOptions: o}
@@ -69,6 +72,10 @@ func totalQueueFrom(o TotalQueueOptions, init initial.Option) checker.Checker {
 		s["attempts"], s["acknowledged"], s["dequeued"], s["recovered"] = t.attempts, t.acknowledged, t.dequeued, t.recovered
 		s["missing"], s["duplicated"], s["unexpected"] = t.missing, t.duplicated, t.unexpected
 		t.Skipped(reason.QueueOrder)
+		if !takes.Answered(h) {
+			t.Vacuous("no dequeue or drain succeeded")
+			return t.Result()
+		}
 		t.Undecided(t.doubt)
 		spread.SplitQueue(h, "enqueue", "dequeue").Report(t)
 		if t.acknowledged+t.dequeued == 0 {

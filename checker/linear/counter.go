@@ -128,6 +128,9 @@ func readTotals(m Model[int64, ObjectCall], h histories.History) (all []Model[in
 	under := func(meaning totals.Meaning) Model[int64, ObjectCall] {
 		reading := m
 		reading.note = func(f *checker.Findings) { results.Note(f, meaning == totals.Either) }
+		if meaning != 0 {
+			reading.queries = m.queries.Telling(spread.Succeeded)
+		}
 		reading.Decode = func(c histories.Call) (ObjectCall, error) {
 			o, err := m.Decode(c)
 			if total, ok := totals.Number(o.number, c.Complete.Value); ok && o.f == "add" && c.Complete.Type == histories.OK {

@@ -55,7 +55,7 @@ func fetchAndAddFrom(init int64) Model[int64, ObjectCall] {
 			found, _ := jsontext.Integer([]byte(c.result))
 			return n + c.number, c.unknown || found == n
 		},
-		queries:  spread.Reads("read"),
+		queries:  spread.Reads("read").Telling(spread.Succeeded),
 		Reads:    func(c ObjectCall) bool { return c.f == "read" },
 		Describe: ObjectCall.String,
 		evident: tally{init: init, of: func(c ObjectCall) (by, found int64, finds bool) {

@@ -54,8 +54,9 @@ func (o Options) budget(n int) int {
 // A failed call had no effect and is left out, unless m.Observes returns true for it. A
 // call of unknown outcome may take effect at any time after its invocation, or never.
 //
-// With the models of this package, the verdict is Vacuous if clients asked for reads, and
-// none of an updated object succeeded. Dequeues and pops count as reads.
+// With the models of this package, the verdict is Vacuous if no read of an updated object
+// succeeded. Dequeues and pops count as reads. In a history without reads, so do updates whose
+// results depend on the state, such as a cas.
 //
 // Each object is judged by itself, which is exact because linearizability is local. If
 // the model has a polynomial algorithm for the calls, that decides. Otherwise a search
@@ -128,7 +129,9 @@ func linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 			}
 		}
 		f.Stats["model"] = m.Name
-		m.queries.Weigh(f, h)
+		if !m.decodesAnswer(parts) || m.queries.Asked(h) { // a user's Decode may know reads by other names
+			m.queries.Weigh(f, h)
+		}
 		if m.stalled != nil {
 			m.stalled(h).Report(f)
 		}
@@ -149,6 +152,17 @@ func linearizable[S comparable, C any](m Model[S, C], o Options) checker.Checker
 		}
 		return r
 	})
+}
+
+// decodesAnswer reports whether a successful call is a read, or takes something out of a container.
+func (m Model[S, C]) decodesAnswer(parts [][]span[C]) bool {
+	answers := func(s span[C]) bool {
+		if m.Reads != nil {
+			return !s.open() && m.Reads(s.call)
+		}
+		return !s.open() && m.values != nil && len(m.values.finds(nil, s.call)) > 0
+	}
+	return slices.ContainsFunc(parts, func(part []span[C]) bool { return slices.ContainsFunc(part, answers) })
 }
 
 // bind returns the model for a check that ends with ctx.

@@ -39,7 +39,7 @@ func logFrom(init []string) Model[string, ObjectCall] {
 			}
 			return s + c.arg + "\n", true
 		},
-		queries:       spread.Reads("read"),
+		queries:       spread.Reads("read").Telling(spread.Succeeded),
 		Reads:         func(c ObjectCall) bool { return c.f == "read" },
 		Describe:      ObjectCall.String,
 		DescribeState: describeLines,

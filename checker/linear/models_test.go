@@ -25,7 +25,9 @@ func TestModels(t *testing.T) {
 		{"register", `0 write 9007199254740993; 0 read 9007199254740992`, checker.Invalid}, // a double cannot tell them apart
 		{"register", "0 write! 1; 0 read null", checker.Valid},
 		{"register", "0 write! 1; 0 read 1", checker.Invalid},
-		{"register", "0 write 1 @a; 0 read null @b", checker.Valid},
+		{"register", "0 write 1 @a; 0 read null @b", checker.Vacuous},
+		{"register", "0 write 1 @a; 0 write 1 @b; 0 read 1 @b", checker.Valid},
+		{"register", "0 read null; 0 write 1", checker.Vacuous},
 		{"register", "0 write 1 @a; 0 read null @a", checker.Invalid},
 		{"register", "0 write 1 @a; 0 write 1 @a; 0 write 1 @b; 0 read 1 @b; 0 read 2 @a", checker.Invalid},
 		{"register", "0 read? 1; 1 read? 2", checker.Vacuous},
@@ -44,7 +46,7 @@ func TestModels(t *testing.T) {
 		{"queue", "0 enqueue 1; 1 dequeue?; 0 dequeue null", checker.Valid},
 		{"queue", "1 dequeue?; 0 enqueue 1; 0 dequeue 1", checker.Valid},
 		{"queue", "0 dequeue 1", checker.Invalid},
-		{"queue", "0 dequeue! 1; 0 dequeue null", checker.Valid},
+		{"queue", "0 enqueue 1; 0 dequeue 1; 0 dequeue! 1; 0 dequeue null", checker.Valid},
 		{"stack", "0 push 1; 0 push 2; 0 pop 2; 0 pop 1; 0 pop null", checker.Valid},
 		{"stack", "0 push 1; 0 push 2; 0 pop 1", checker.Invalid},
 		{"stack", `0 push 1.0; 0 push "\u003c"; 0 pop "<"; 0 pop 1`, checker.Valid},
@@ -60,7 +62,7 @@ func TestModels(t *testing.T) {
 		{"owner-mutex", "0 acquire; 1 release", checker.Invalid},
 		{"mutex", "0 release", checker.Invalid},
 		{"mutex", "0 acquire; 0 release?; 1 acquire", checker.Valid},
-		{"mutex", "0 acquire?; 1 acquire", checker.Valid},
+		{"mutex", "0 acquire?; 1 acquire; 1 release; 1 acquire", checker.Valid},
 		{"owner-mutex", "0 acquire?; 1 release", checker.Invalid},
 		{"owner-mutex", "0 acquire?; 0 release; 1 acquire", checker.Valid},
 		{"owner-mutex", "0 acquire; 1 release?; 1 acquire", checker.Invalid}, // who does not hold it cannot release it
@@ -83,7 +85,7 @@ func TestModels(t *testing.T) {
 		{"multi-register", `0 txn [["r",1,7]]`, checker.Invalid},
 		{"multi-register", `0 txn [["w",{"a":1,"b":2},1.0]]; 0 txn [["r",{"b":2,"a":1.0},1]]`, checker.Valid},
 		{"multi-register", `0 txn [["w",1,5]] @a; 0 txn [["r",1,5]] @b`, checker.Invalid},
-		{"multi-register", `0 txn [["w",1,5]] @a; 0 txn [["r",1,null]] @b`, checker.Valid},
+		{"multi-register", `0 txn [["w",1,5]] @a; 0 txn [["r",1,null]] @b; 0 txn [["r",1,5]] @a`, checker.Valid},
 	} {
 		c, err := declareLinearizable().Make(map[string]json.RawMessage{"model": checkertest.Raw("%q", test.model)})
 		if err != nil {
@@ -222,7 +224,7 @@ func TestCallsThatNeverComplete(t *testing.T) {
 		{"stack", "pop", "0 pop null", "null", checker.Valid},
 		{"counter", "add", "0 read 2; 0 read 2", "2", checker.Valid},
 		{"counter", "add", "0 read 2; 0 read 0", "2", checker.Invalid},
-		{"counter", "read", "0 read 0", "null", checker.Valid},
+		{"counter", "read", "0 add 1; 0 read 1", "null", checker.Valid},
 		{"multi-register", "txn", `0 txn [["r",2,5]]`, `[["r",1,null],["w",2,5]]`, checker.Valid},
 	} {
 		b := histories.Builder{Compact: true}
@@ -279,7 +281,7 @@ func TestMismatchIsAnObservation(t *testing.T) {
 		{`"mismatch"`, "mismatch", checker.Invalid}, {`"mismatch"`, "timeout", checker.Valid}, {`"mismatch"`, "", checker.Valid}, {`"not-held"`, "not-held", checker.Invalid},
 		{`true`, "did-not-succeed", checker.Invalid}, {`true`, "", checker.Invalid}, {`false`, "mismatch", checker.Valid}, {`null`, "mismatch", checker.Valid},
 	} {
-		ops := parseRegister(t, "0w1 0! 0c1,2 0x")
+		ops := parseRegister(t, "0w1 0! 0c1,2 0x 0r 0=1")
 		ops[3].Error = test.err
 		c, err := declareLinearizable().Make(map[string]json.RawMessage{"mismatch": checkertest.Raw("%s", test.mismatch)})
 		if err != nil {

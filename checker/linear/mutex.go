@@ -22,7 +22,7 @@ func mutexFrom(held bool) Model[bool, ObjectCall] {
 	return Model[bool, ObjectCall]{
 		Name:     "mutex",
 		Init:     held,
-		stalled:  spread.StuckLock,
+		stalled:  spread.Locks(1 - taken),
 		Decode:   decodeObject("mutex", "acquire", "release"),
 		Step:     func(held bool, c ObjectCall) (bool, bool) { return !held, held == (c.f == "release") },
 		Describe: ObjectCall.String,
@@ -63,7 +63,7 @@ func semaphoreFrom(taken, permits int64) Model[int64, ObjectCall] {
 	return Model[int64, ObjectCall]{
 		Name:    "semaphore",
 		Init:    taken,
-		stalled: spread.StuckLock,
+		stalled: spread.Locks(permits - taken),
 		Decode:  decodeObject("semaphore", "acquire", "release"),
 		Step: func(n int64, c ObjectCall) (int64, bool) {
 			if c.f == "acquire" {

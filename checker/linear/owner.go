@@ -48,7 +48,7 @@ func ownedLock(name string, reentrant bool, init int) Model[int, ObjectCall] {
 	m := Model[int, ObjectCall]{
 		Name:    name,
 		Init:    init,
-		stalled: spread.StuckLock,
+		stalled: spread.Locks(int64(1 - min(init, 1))),
 		Decode: func(c histories.Call) (ObjectCall, error) {
 			o, err := decode(c)
 			o.process = c.Invoke.Process

@@ -44,6 +44,14 @@ func (m *Mismatch) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*string)(m))
 }
 
+// matches reports whether a cas that failed with this error found another value than expected.
+func (m Mismatch) matches(err string) bool { return m == AnyError || m != "" && err == string(m) }
+
+// compares reports whether s is a cas whose outcome shows if the register had the expected value.
+func (o RegisterOptions) compares(h histories.History, s histories.Span) bool {
+	return h.F(s.Begin) == "cas" && (s.Outcome == histories.OK || s.Outcome == histories.Fail && o.Mismatch.matches(h.At(s.End).Error))
+}
+
 // RegisterCall is a read, write or cas on a register. Values are JSON text.
 type RegisterCall struct {
 	kind registerKind // read, write or cas
@@ -77,7 +85,7 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 		Init:          initial,
 		Decode:        o.decode,
 		Step:          func(s string, c RegisterCall) (string, bool) { return c.step(s) },
-		queries:       spread.Reads("read"),
+		queries:       spread.Reads("read").Telling(o.compares),
 		Reads:         RegisterCall.reads,
 		Describe:      RegisterCall.String,
 		DescribeState: func(s string) string { return s },
@@ -108,9 +116,7 @@ func Register(o RegisterOptions) Model[string, RegisterCall] {
 	}
 	m.quick = newQuickDecoder(m.Decode, o.decodeFields)
 	if o.Mismatch != "" {
-		m.Observes = func(c histories.Call) bool {
-			return c.Invoke.F == "cas" && (o.Mismatch == AnyError || c.Complete.Error == string(o.Mismatch))
-		}
+		m.Observes = func(c histories.Call) bool { return c.Invoke.F == "cas" && o.Mismatch.matches(c.Complete.Error) }
 	}
 	m.withInit = func(init json.RawMessage) (Model[string, RegisterCall], error) {
 		other := o

@@ -120,7 +120,7 @@ func setFrom(init []string) Model[string, SetCall] {
 		Init:          joinLines(init),
 		Decode:        decodeSet,
 		Step:          stepSet,
-		queries:       spread.Reads("read", "contains"),
+		queries:       spread.Reads("read", "contains").Telling(reportsChange),
 		Reads:         func(c SetCall) bool { return c.f == "contains" || c.f == "read" },
 		Describe:      SetCall.String,
 		DescribeState: describeLines,
@@ -202,6 +202,15 @@ func decodeSet(c histories.Call) (SetCall, error) {
 		return s, fmt.Errorf("op %d (%s): value %s: want [%s,true] or [%[4]s,false]", c.Complete.Index, s.f, jsontext.Text(c.Complete.Value), s.value)
 	}
 	return s, nil
+}
+
+// reportsChange reports whether s is an update whose result says if the set changed.
+func reportsChange(h histories.History, s histories.Span) bool {
+	if s.Outcome != histories.OK {
+		return false
+	}
+	_, result := elementOf(h.Value(s.End))
+	return result != ""
 }
 
 // stepSet is the Step of a set.

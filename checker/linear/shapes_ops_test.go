@@ -91,7 +91,7 @@ func TestOpsOfShapeProofs(t *testing.T) {
 			{"9 info release\n7x 0 ok acquire; 0 ok release\n1 ok acquire; 2 ok acquire", bad + "[16 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15]"},
 			{"9 info release\n8x 0 ok acquire; 0 ok release\n1 ok acquire; 2 ok acquire", bad + "[18 16 17]"},
 		},
-		`"model":"mutex","init":null`: {{"0 ok acquire", "valid"}},
+		`"model":"mutex","init":null`: {{"0 ok acquire; 0 ok release; 0 ok acquire", "valid"}},
 		`"model":"mutex"`: {
 			{"0 ok acquire; 0 ok release; 1 ok acquire; 1 ok release; 2 ok release", bad + "[4 2 3]"},
 			{"0 ok acquire; 0 invoke release; 1 invoke acquire; 0 ok release; 1 ok acquire; 2 ok acquire", bad + "[5 0 3 4]"},

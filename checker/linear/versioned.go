@@ -127,7 +127,7 @@ func versioned(h histories.History, ifVersion bool) (r checker.Result, given int
 	}, place)
 	newOrigins(f, h, all, place).judge(absent)
 	f.Stats["calls"] = len(all) + len(absent)
-	spread.Reads("read").Weigh(f, h)
+	spread.Reads("read").Telling(spread.Succeeded).Weigh(f, h)
 	if len(all) == 0 {
 		f.Vacuous("no call returned a version")
 	}

@@ -133,6 +133,7 @@ func readsUnwritten(h histories.History, part []checkertest.Call[versionCall]) b
 }
 
 // lacksAnswers reports whether all reads of a register are unanswered, or all after its first write.
+// So it does if the history has no read and only one answer.
 func lacksAnswers(h histories.History) bool {
 	calls := slices.Collect(h.Spans())
 	write := slices.IndexFunc(calls, func(s histories.Span) bool { return h.F(s.Begin) == "write" && s.Outcome != histories.Fail })
@@ -140,7 +141,8 @@ func lacksAnswers(h histories.History) bool {
 		reads := slices.DeleteFunc(slices.Clone(calls), func(s histories.Span) bool { return h.F(s.Begin) != "read" || s.End < after })
 		return len(reads) > 0 && !slices.ContainsFunc(reads, func(s histories.Span) bool { return s.Outcome == histories.OK })
 	}
-	return unanswered(0) || write >= 0 && unanswered(calls[write].Begin)
+	reads := slices.ContainsFunc(calls, func(s histories.Span) bool { return h.F(s.Begin) == "read" })
+	return !reads && len(calls) == 1 || unanswered(0) || write >= 0 && unanswered(calls[write].Begin)
 }
 
 func TestVersionedAgreesWithDefinition(t *testing.T) {

@@ -221,7 +221,7 @@ func (s *sweep) conclude() {
 	s.Undecided(reason.Independent(s.Stats, refusal.Lock(s.h, s.LeaseTime, s.Reentrant)))
 	spread.StuckLock(s.h).Report(s)
 	if !contended {
-		s.Vacuous("no lock has more successful acquires than permits, so no holds could conflict")
+		s.Vacuous(spread.Uncontended)
 	}
 }
 

@@ -65,6 +65,9 @@ func Watch() checker.Checker {
 			}
 			feed.judge(&total)
 		}
+		if !spread.Reads("watch").Answered(h) { // no stream was seen, so none is seen to hang
+			total.hanging = spread.Finding{}
+		}
 		total.conclude(f)
 		f.Undecided(reason.Independent(f.Stats, cmp.Or(refusal.Absent(h), refusal.Judge(h, compacted, "no compaction can have discarded their changes", total.retained))))
 		return f.Result()

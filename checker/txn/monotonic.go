@@ -48,7 +48,7 @@ func newMonotonicKeys(o MonotonicKeysOptions) (checker.Checker, error) {
 			f.Undecided(err.Error())
 		}
 		m.stalled().Report(f)
-		spread.Reads("read").Weigh(f, h)
+		spread.Reads("read").Telling(spread.Succeeded).Weigh(f, h)
 		if !ordered {
 			f.Vacuous("no key was seen with two different numbers")
 		}

@@ -2,7 +2,9 @@ package spread
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 )
 
@@ -81,3 +83,30 @@ func StuckLock(h histories.History) Finding {
 		return 0
 	})
 }
+
+// Locks returns a function that finds why the calls on locks show too little, or a StuckLock. free is the
+// number of holds that a lock can grant at the start.
+func Locks(free int64) func(histories.History) Finding {
+	return func(h histories.History) Finding {
+		granted, held := make([]int64, len(h.Keys())+1), make([]int, len(h.Keys())+1) // by KeyID + 1
+		for s := range h.Spans() {
+			switch k, f := h.KeyID(s.Begin)+1, h.F(s.Begin); {
+			case s.Outcome != histories.OK || slices.Contains(checker.OwnOperations, f):
+			case f != "release": // a user's model may have another name for acquire
+				granted[k]++
+				held[k]++
+			case held[k] == 0: // the release shows a hold whose acquire has an unknown outcome
+				granted[k]++
+			default:
+				held[k]--
+			}
+		}
+		if slices.Max(granted) > free {
+			return StuckLock(h)
+		}
+		return Gravest(TooLittle(Uncontended), StuckLock(h))
+	}
+}
+
+// Uncontended is the reason for the vacuous verdict on locks that were acquired too seldom.
+const Uncontended = "no lock has more successful acquires than permits, so no holds could conflict"

@@ -49,17 +49,29 @@ func (e Entry) trustingEnd(reason string) Entry {
 	return e
 }
 
+// telling returns e with Entry.WritesTell.
+func (e Entry) telling() Entry {
+	e.WritesTell = true
+	return e
+}
+
+// filled returns e with Entry.ReadsTell.
+func (e Entry) filled() Entry {
+	e.ReadsTell = true
+	return e
+}
+
 func amount(int) any { return 1 }
 
 func linearizable() []Entry {
 	return []Entry{
 		entry("linearizable model=register", registers(valueAlone)),
 		entry("linearizable model=register, deletes", deletedRegisters()),
-		entry("linearizable model=cas-register mismatch=true", casRegisters()),
+		entry("linearizable model=cas-register mismatch=true", casRegisters()).telling(),
 		entry("linearizable model=multi-register", transactions("w", state.last)),
 		entry("linearizable model=counter", counter("add", amount)),
-		entry("linearizable model=fetch-and-add", counter("fetch-and-add", func(before int) any { return []int{1, before} })),
-		entry("linearizable model=log", offsetLog()),
+		entry("linearizable model=fetch-and-add", counter("fetch-and-add", func(before int) any { return []int{1, before} })).telling(),
+		entry("linearizable model=log", offsetLog()).telling(),
 		entry("linearizable model=set", set("add")),
 		entry("linearizable model=queue", container("enqueue", "dequeue", oldest)),
 		entry("linearizable model=unordered-queue", container("enqueue", "dequeue", arbitrary)),
@@ -69,7 +81,7 @@ func linearizable() []Entry {
 		entry("linearizable model=owner-mutex", lock(1, false)),
 		entry("linearizable model=reentrant-mutex", lock(1, false)),
 		entry("linearizable model=semaphore permits=2", lock(2, false)),
-		entry("versioned-register", registers(versionInValue)),
+		entry("versioned-register", registers(versionInValue)).telling(),
 		entry("lock", lock(1, false)),
 		entry("lock fenced=true lease=true", lock(1, true)),
 		entry("lock-holders", fencedWrites()),
@@ -85,10 +97,10 @@ func transactional() []Entry {
 		entry("append", lists),
 		entry("list-append", lists),
 		entry("rw-register", values),
-		entry("monotonic-keys", growingKeys().lagging()).but(InventsValues, anyStep),
-		entry("monotonic-keys order=realtime", growingKeys()).but(InventsValues, anyStep),
-		entry("bank", bank()).but(StopsReplicating, "balances do not tell their transfers, so only final reads show that two moving banks differ"),
-		entry("bank, final reads", bank().readInTheEnd()),
+		entry("monotonic-keys", growingKeys().lagging()).telling().but(InventsValues, anyStep),
+		entry("monotonic-keys order=realtime", growingKeys()).telling().but(InventsValues, anyStep),
+		entry("bank", bank()).filled().but(StopsReplicating, "balances do not tell their transfers, so only final reads show that two moving banks differ"),
+		entry("bank, final reads", bank().readInTheEnd()).filled(),
 	}
 	for _, model := range []string{"read-uncommitted", "read-committed", "read-atomic", "snapshot-isolation", "serializable"} {
 		all = append(all, entry("list-append model="+model, lists.lagging()), entry("rw-register model="+model, values.lagging()))

@@ -35,6 +35,10 @@ type Entry struct {
 	// TrustsEnd is the reason why the checker may blame a prefix that is not marked as cut short,
 	// or "".
 	TrustsEnd string
+	// WritesTell means that the results of writes can show a violation without any read.
+	WritesTell bool
+	// ReadsTell means that the store begins with data, so that reads can show a violation without any write.
+	ReadsTell bool
 
 	workload
 }
