@@ -8,6 +8,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/faults/sequence"
+	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -51,7 +52,8 @@ func (tr *Trial) sequencePhase(start histories.Time, work gen.Generator) gen.Gen
 	return nil
 }
 
-// countingRounds returns stats, whose result also counts the rounds of the trial's sequence.
+// countingRounds returns stats, whose result also counts the rounds of the trial's sequence. Without a completed
+// round, the result is at best vacuous.
 func (tr *Trial) countingRounds(stats checker.Checker) checker.Checker {
 	if !tr.drawsRounds() {
 		return stats
@@ -62,6 +64,8 @@ func (tr *Trial) countingRounds(stats checker.Checker) checker.Checker {
 			r.Stats["sequence"] = rounds
 		}
 		if rounds.Completed == 0 {
+			r.Verdict = checker.Worse(r.Verdict, checker.Vacuous)
+			r.Why, r.Reasons = reason.Fields(append(reason.Of(r.Why, r.Reasons), reason.Reason{Code: reason.NoRound, Why: rounds.String()})...)
 			r.Unchecked = append(r.Unchecked, "a whole round: "+rounds.String())
 		} else if r.Verdict == checker.Valid {
 			r.Checked = append(r.Checked, rounds.String())

@@ -195,6 +195,9 @@ func (tr *Trial) complete() store.Manifest {
 		if tr.Script == nil && len(m.Nemesis) > 0 {
 			m.TimeLimitMax = cmp.Or(tr.clock().timeLimitMax(*m), m.TimeLimitMax)
 		}
+		if tr.drawsRounds() {
+			m.TimeLimitMax = max(m.TimeLimitMax, m.TimeLimit+sequence.Overtime(m.Sequence))
+		}
 	}
 	if m.Quiet == NoQuiet {
 		m.Quiet = 0

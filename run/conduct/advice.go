@@ -11,8 +11,10 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
+	reasons "github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/runs/verdict"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -92,6 +94,11 @@ func advice(tr *run.Trial, r checker.Result, keepsUp, extended bool) (more tips)
 	longer := tip{fmt.Sprintf("a longer --time-limit (currently %v)", m.TimeLimit), "time-limit", max(2*m.TimeLimit, 2*m.TimeLimitMax, longEnough).String()}
 	if extended {
 		longer.text = fmt.Sprintf("a longer --time-limit (currently up to %v)", m.TimeLimitMax)
+	}
+	if slices.ContainsFunc(r.Reasons, func(why checker.Reason) bool { return why.Code == reasons.NoRound }) {
+		longer.value = max(2*m.TimeLimit, 2*m.TimeLimitMax, m.TimeLimit+sequence.Overtime(m.Sequence)).String()
+		more.add(longer)
+		more.say("another --sequence, if the system cannot do what a round of " + m.Sequence + " waits for, such as a change of its leader")
 	}
 	fewerKinds := fmt.Sprintf("fewer kinds of faults in --nemesis (currently %d)", len(m.Nemesis))
 	if slices.ContainsFunc(r.Anomalies, neverInjected) {

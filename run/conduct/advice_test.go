@@ -63,6 +63,7 @@ func TestLawChangeDoesNotDependOnWords(t *testing.T) {
 		{"all", "all", gap("few-operations", "", nil), map[string]string{"aim": "one"}},
 		{"", "all", gap("few-operations:kill", string(fact.Succeeded), 0), map[string]string{"budget": "minority"}},
 		{"", "1", gap("fault-not-verified:membership", string(fact.Obstacles), []string{"partition"}), map[string]string{"nemesis": "kill,membership"}},
+		{"", "1", checker.Result{Verdict: checker.Vacuous, Reasons: []reasons.Reason{{Code: reasons.NoRound}}}, map[string]string{"time-limit": "41s"}},
 		{"", "1", checker.Result{Reasons: []reasons.Reason{{Code: verdict.RateLimit}}}, nil},
 	} {
 		m := store.Manifest{Nemesis: []string{"kill", "partition", "membership"}, Nodes: 5, Aim: c.aim, Budget: c.budget, TimeLimit: time.Second}

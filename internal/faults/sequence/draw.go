@@ -76,7 +76,7 @@ func Draw(name string, c nemesis.Cluster, given store.Manifest, r *rand.Rand) st
 	m.Rate, m.Clients = cmp.Or(m.Rate, rate), cmp.Or(m.Clients, max(clients*min(len(c.Nodes), 3), 2*len(c.Nodes)))
 	if m.TimeLimit == 0 {
 		m.TimeLimit = drawnLimit + max(0, m.Quiet)
-		m.TimeLimitMax = m.TimeLimit + overtime(name)
+		m.TimeLimitMax = m.TimeLimit + Overtime(name)
 	}
 	return m
 }

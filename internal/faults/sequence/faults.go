@@ -38,7 +38,7 @@ func (r *runner) setFault(i int, f fault) {
 // emit makes op the runner's next operation, and reports whether the process of f was free for it.
 func (r *runner) emit(op gen.Op, f fault) bool {
 	if r.op = r.ctx.FillFor(op, f.process); r.op != nil {
-		r.op.Ext = r.noteFor(f).ext()
+		r.op.Ext, r.noted = r.noteFor(f).ext(), r.completed
 	}
 	return r.op != nil
 }

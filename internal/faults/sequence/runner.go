@@ -36,6 +36,7 @@ type runner struct {
 
 	round     int  // rounds begun
 	completed int  // rounds that have reached their situation
+	noted     int  // completed, as the last note in the history has it
 	counted   bool // completed includes the current round
 	doubted   bool // the current round lacks evidence, see doubt
 	filling   bool // the current round is no part of the sequence, see fill
@@ -145,6 +146,9 @@ func (r *runner) finish() { r.end = min(r.end, r.ctx.Time.Add(r.Pace.Quiet)) }
 // outageMax is the time without service after which a run that is past its time limit ends.
 const outageMax = 30 * time.Second
 
+// attemptedRoundsMax is the number of rounds up to which a run without a completed round goes on after its time limit.
+const attemptedRoundsMax = 3
+
 // nextRound draws a round, or ends the main phase. A round begins only after the cluster has served
 // again. A further fault might revive a cluster that is stuck, and so hide the defect.
 func (r *runner) nextRound() []step {
@@ -152,7 +156,8 @@ func (r *runner) nextRound() []step {
 	broken := len(r.faults) > 0 || slices.ContainsFunc(r.ctx.Roles(), func(p histories.Player) bool { return p.Failed && !p.Damaged })
 	serves := r.serves() || r.Name == firstStart && r.round == 0
 	gap, lacks := r.gap()
-	if late && (!lacks || broken || !serves && r.reached(r.calmSince.Add(outageMax))) {
+	triesAgain := r.noted == 0 && r.round < attemptedRoundsMax
+	if late && (!lacks && !triesAgain || broken || !serves && r.reached(r.calmSince.Add(outageMax))) {
 		r.finish()
 	}
 	if broken || !serves || r.reached(r.end) {

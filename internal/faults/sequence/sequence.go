@@ -101,8 +101,8 @@ func DefaultBudget(name string) string {
 	return "minority"
 }
 
-// overtime returns for how long a run may go on after its time limit, to finish its last round.
-func overtime(name string) time.Duration {
+// Overtime returns for how long a run may go on after its time limit, to finish its last round.
+func Overtime(name string) time.Duration {
 	if name == "failover" {
 		return leaseMax + 40*time.Second
 	}

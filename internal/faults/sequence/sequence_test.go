@@ -80,6 +80,14 @@ func TestNoFailoverCostsOneWait(t *testing.T) {
 	}
 }
 
+func TestRunWithoutARoundTriesAgain(t *testing.T) {
+	w := partitioned(t, "failover", 0)
+	w.election = time.Hour
+	if s := Summarize("failover", w.play()); s.Completed != 0 || s.Rounds != attemptedRoundsMax {
+		t.Error(s)
+	}
+}
+
 func TestCompletedRoundReturnsTheLeader(t *testing.T) {
 	for seed := range uint64(20) {
 		w := partitioned(t, "leader-returns", seed)
