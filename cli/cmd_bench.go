@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/base/plural"
@@ -28,7 +28,7 @@ func newBenchCommand(a *app) *cobra.Command {
 	var b hunt.Bench
 	var all bool
 	var world string
-	pages := map[string]*string{"markdown": new(string), "html": new(string)}
+	pages := map[output.Flag]*string{output.MarkdownFlag: new(string), output.HTMLFlag: new(string)}
 	cmd := &cobra.Command{
 		Use:   "bench TARGET [MEASURE…]",
 		Short: "Measure a target's performance claims, such as throughput and latency",
@@ -100,8 +100,8 @@ torture targets show TARGET lists the measures of a target.` + exitStatus,
 	cmd.Flags().Uint64Var(&b.Seed, "seed", 1, "seed of the runs")
 	cmd.Flags().IntVar(&b.Workers.Count, "workers", resources.Processors(), workersUsage)
 	cmd.Flags().DurationVar(&b.Limit, "run-limit", 5*time.Minute, "real time that a run may take")
-	cmd.Flags().StringVar(pages["markdown"], "markdown", "", "write the tables to this file, as Markdown")
-	cmd.Flags().StringVar(pages["html"], "html", "", "write the tables and plots to this file, as HTML")
+	output.MarkdownFlag.Define(cmd.Flags(), pages[output.MarkdownFlag], "write the tables to this file, as Markdown")
+	output.HTMLFlag.Define(cmd.Flags(), pages[output.HTMLFlag], "write the tables and plots to this file, as HTML")
 	a.addContainerFlags(cmd)
 	help.Group(cmd, "Main flags", "all html=FILE markdown=FILE world latency")
 	help.Group(cmd, "Runs", "seed workers run-limit "+containerFlagNames)
@@ -148,21 +148,22 @@ func (a *app) measures(args []string, all bool) (tasks []hunt.Task, err error) {
 }
 
 // printMeasured prints the figures of all measures, and returns an error for the worst
-// verdict. pages maps the formats markdown and html to files that get the figures too; ""
+// verdict. pages maps the flags of the formats to files that get the figures too; ""
 // means no file.
-func (con console) printMeasured(all []targets.Measured, pages map[string]*string) error {
+func (con console) printMeasured(all []targets.Measured, pages map[output.Flag]*string) error {
 	verdict := checker.Valid
 	for _, m := range all {
 		verdict = checker.Worse(verdict, m.Verdict)
 	}
-	for name, write := range map[string]func(io.Writer, []targets.Measured) error{"markdown": report.MeasuredMarkdown, "html": report.MeasuredHTML} {
-		if path := *pages[name]; path != "" {
+	for flag, write := range map[output.Flag]func(io.Writer, []targets.Measured) error{output.MarkdownFlag: report.MeasuredMarkdown, output.HTMLFlag: report.MeasuredHTML} {
+		if path := *pages[flag]; path != "" {
 			var page bytes.Buffer
 			if err := write(&page, all); err != nil {
 				return failed(err)
 			}
-			if err := os.WriteFile(path, page.Bytes(), 0o666); err != nil {
-				return failed(fmt.Errorf("--%s: %w", name, err))
+			err := flag.File(path).Write(page.Bytes())
+			if err != nil {
+				return failed(err)
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
@@ -20,6 +22,7 @@ import (
 	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
@@ -70,7 +73,13 @@ See also:
 			"check bank.jsonl --checker bank --option total=100",
 			recordExample,
 			"check demo/*  # judge that run again"),
-		Args: oneArgument("FILE or DIR"),
+		Args: cobra.MatchAll(oneArgument("FILE or DIR"), func(_ *cobra.Command, args []string) error {
+			if dir := store.Dir(args[0]); f.ReportDir != "" && !f.Classify && exists(dir.Path(store.ManifestName)) {
+				a.warn("note: --report is for files. The report of a run is %s", dir.Path(store.ReportName))
+				f.ReportDir = "" // before the outputs are checked
+			}
+			return nil
+		}),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := args[0]
 			f.IndependentSet = cmd.Flags().Changed("independent")
@@ -85,9 +94,6 @@ See also:
 			}
 			if err := a.fileJudge().AddShortOptions(&f, short); err != nil {
 				return err
-			}
-			if f.ReportDir != "" && exists(filepath.Join(f.ReportDir, store.ManifestName)) && filepath.Clean(f.ReportDir) != filepath.Clean(path) {
-				return fmt.Errorf("--report %s: this is the directory of a run, whose result.json records how it ended. Name another folder", f.ReportDir)
 			}
 			var err error
 			if f.Renames, err = shapes.ParseRenames(renames); err != nil {
@@ -113,9 +119,6 @@ See also:
 					if cmd.Flag(flag).Value.String() != "" {
 						return fmt.Errorf("--%s: the target defines the checkers for a run's directory. To use another one, pass the run's history.jsonl instead of the directory", flag)
 					}
-				}
-				if f.ReportDir != "" {
-					a.warn("note: --report is for files. The report of a run is %s", filepath.Join(path, store.ReportName))
 				}
 				for _, flag := range []string{"option", "independent", "unquote", "compact", "order"} {
 					if cmd.Flags().Changed(flag) {
@@ -157,7 +160,7 @@ See also:
 	cmd.Flags().StringVar(&f.Order, "order", filecheck.OrderBoth, "order of the ops if times are equal or contradict the file's order: file, time, or both: judge both orders")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
-	cmd.Flags().StringVar(&f.ReportDir, "report", "", "write report.html about a file to this folder, with result.json, the checker's drawings and minimal histories")
+	output.ReportFlag.Define(cmd.Flags(), &f.ReportDir, "write report.html about a file to this folder, with result.json, the checker's drawings and minimal histories")
 	complete(cmd, "order", filecheck.OrderBoth, filecheck.OrderFile, filecheck.OrderTime)
 	help.Group(cmd, "Main flags", "checker model classify option=NAME=VALUE judge=COMMAND report=DIR")
 	help.Group(cmd, "Reading and judging a file", "rename=OLD=NEW independent unquote compact order lattice "+limitFlags)
@@ -206,6 +209,10 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 	} else if err != nil {
 		return err
 	}
+	err = checkDrawings(o.Input)
+	if err != nil {
+		return err
+	}
 	a.job.AddResult(o.Input)
 	if err := o.SaveReport(); err != nil {
 		return failed(err)
@@ -225,6 +232,18 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 		fmt.Fprintln(fitted(a.stdout), "report  none: pass --report DIR for a page with the timeline and drawings")
 	}
 	return errorOf(o.Result.Verdict)
+}
+
+// checkDrawings returns an error if a drawing of the report in would destroy a file. Only the result tells their names.
+// Files of a user's checker have no known kind, and replace those of the same name.
+func checkDrawings(in report.Input) error {
+	var drawings []output.File
+	for _, name := range slices.Sorted(maps.Keys(in.Result.Files)) {
+		if in.Dir != "" && output.Drawing.Has(in.Result.Files[name]) {
+			drawings = append(drawings, output.File{Source: "--report", Path: filepath.Join(in.Dir, name), Kind: output.Drawing})
+		}
+	}
+	return output.Check(drawings, nil)
 }
 
 // judgeProgram returns the program that the flag --judge of check names, or nil.

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -25,6 +24,12 @@ var listBreak = regexp.MustCompile(`,\n {11}`)
 // for stdin. It returns a verdictError unless the verdict is valid.
 func (a *app) classify(ctx context.Context, path string, stdin io.Reader, f filecheck.Options) error {
 	answer, err := a.classification(ctx, path, stdin, f)
+	if err != nil {
+		return err
+	}
+	if f.ReportDir != "" {
+		err = checkDrawings(answer.Page())
+	}
 	if err != nil {
 		return err
 	}
@@ -70,9 +75,6 @@ func (a *app) classification(ctx context.Context, path string, stdin io.Reader, 
 }
 
 func (a *app) classifyRun(ctx context.Context, dir string, f filecheck.Options) (none classify.Answer, err error) {
-	if f.ReportDir != "" && filecheck.IsRun(f.ReportDir) {
-		return none, fmt.Errorf("--report %s: --classify leaves the run's own result and report as they are. Name another folder", f.ReportDir)
-	}
 	tr, opened, err := a.conductor().Open(dir)
 	if err != nil {
 		return none, err

@@ -7,8 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/runs/verdict"
 	"github.com/torture-harness/torture/report"
 )
@@ -29,7 +31,8 @@ A further .gz or .zst compresses the file. In .edn and .json, ops of a nemesis
 have type info, and keys are part of the values, as [key value]. torture
 restores both when it reads such a file, so both files get the same verdict.
 A run's directory has more checkers than its history as a file.
-If IN is an incomplete history of torture, OUT says so too, and is never valid.` + seeAlso("histories"),
+If IN is an incomplete history of torture, OUT says so too, and is never valid.
+Convert replaces only an empty file, or a history that convert or gen has written.` + seeAlso("histories"),
 		Example: examples(a.sample(), recordExample, "convert demo/* history.edn", "convert history.edn history.jsonl.gz"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
@@ -40,6 +43,15 @@ If IN is an incomplete history of torture, OUT says so too, and is never valid.`
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in, out := args[0], args[1]
 			if err := store.Writable(out); err != nil {
+				return err
+			}
+			inputs := []string{in}
+			history, notOfJepsen := filecheck.HistoryIn(in)
+			if notOfJepsen == nil {
+				inputs = append(inputs, history)
+			}
+			err := output.Check([]output.File{{Source: "OUT", Path: out, Kind: output.Converted}}, inputs)
+			if err != nil {
 				return err
 			}
 			if folder := filepath.Dir(out); !exists(folder) {

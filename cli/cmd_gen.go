@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/generators/synth"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
@@ -23,7 +24,7 @@ import (
 )
 
 func newGenCommand(a *app) *cobra.Command {
-	var out, format string
+	out, format := "-", ""
 	o, _ := synth.Defaults("register")
 	cmd := &cobra.Command{
 		Use:   "gen KIND",
@@ -62,7 +63,7 @@ func newGenCommand(a *app) *cobra.Command {
 	for _, name := range []string{"keys", "ops"} {
 		cmd.Flags().Lookup(name).DefValue = "0" // the usage has the default
 	}
-	cmd.Flags().StringVarP(&out, "out", "o", "-", "file to write: .jsonl, .edn or .json, optionally followed by .gz or .zst; - is standard output")
+	output.OutFlag.Define(cmd.Flags(), &out, "file to write: .jsonl, .edn or .json, optionally followed by .gz or .zst; - is standard output")
 	cmd.Flags().StringVar(&format, "format", "", "format of standard output: jsonl (default), edn, or json: one array")
 	complete(cmd, "model", slices.Concat(synth.Models(), []string{"linearizable"}, object.KeyValueModels())...)
 	help.Group(cmd, "Main flags", "out=FILE txns ops anomaly model seed format")

@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/terminal"
 	"github.com/torture-harness/torture/internal/base/plural"
@@ -98,7 +98,7 @@ A target has a line for each set of flags with which its promises differ.
 	cmd.Flags().IntVar(&m.Seeds, "seeds", 5, "number of seeds for each target and fault")
 	cmd.Flags().IntVar(&workers, "workers", resources.Processors(), workersUsage)
 	cmd.Flags().DurationVar(&m.Limit, "run-limit", time.Minute, "real time that a run may take")
-	cmd.Flags().StringVar(&page, "html", "", "write the comparison to this file, as HTML")
+	output.HTMLFlag.Define(cmd.Flags(), &page, "write the comparison to this file, as HTML")
 	complete(cmd, "latency", run.Latencies...)
 	completeList(cmd, "nemesis", append([]string{"all", "none"}, texts(nemesis.Kinds)...)...)
 	var needs []string
@@ -146,8 +146,9 @@ func (con console) printMatrix(m *compare.Matrix, details bool, page string) err
 		if err := report.MatrixHTML(&b, m, page, con.program); err != nil {
 			return failed(err)
 		}
-		if err := os.WriteFile(page, b.Bytes(), 0o666); err != nil {
-			return failed(fmt.Errorf("--html: %w", err))
+		err := output.HTMLFlag.File(page).Write(b.Bytes())
+		if err != nil {
+			return failed(err)
 		}
 	}
 	if con.json {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/plural"
@@ -65,7 +66,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 	}
 	cmd.Flags().StringVar(&on, "on", "", "kubernetes: first collect the shards of a hunt in your cluster")
 	complete(cmd, "on", spec.OnKubernetes)
-	cmd.Flags().StringVar(&page, "html", "", "write a page with the finds, and links to their runs, to this file")
+	output.HTMLFlag.Define(cmd.Flags(), &page, "write a page with the finds, and links to their runs, to this file")
 	a.addLimitFlags(cmd)
 	a.addJobFlags(cmd, nil)
 	help.Group(cmd, "Flags", "on=kubernetes html=FILE "+jobFlags+" "+limitFlags)

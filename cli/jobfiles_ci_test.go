@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -134,7 +134,7 @@ func TestWorkflowCommands(t *testing.T) {
 							t.Errorf("%s, job %s: torture %s: want other seeds each night, a shard, and its store among the uploads %q", path, name, strings.Join(args, " "), uploaded)
 						}
 					case "merge":
-						if merges++; value("summary") != "$"+jobfiles.EnvSummary || !slices.Contains(uploaded, value("junit")) {
+						if merges++; value("summary") != "$"+output.EnvSummary || !slices.Contains(uploaded, value("junit")) {
 							t.Errorf("%s, job %s: torture %s: want a summary, and its JUnit file among the uploads %q", path, name, strings.Join(args, " "), uploaded)
 						}
 					}

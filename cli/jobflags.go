@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
@@ -20,15 +21,12 @@ const jobFlags = "junit=FILE summary=FILE"
 // files when it ends. t is the target of the command, or nil if it has none. If a file
 // cannot be written, cmd fails before it starts its work.
 func (a *app) addJobFlags(cmd *cobra.Command, t *targets.Target) {
-	cmd.Flags().StringVar(&a.job.JUnit, "junit", "", "write the result as JUnit XML, for a CI system")
-	cmd.Flags().StringVar(&a.job.Summary, "summary", "", "write the result as Markdown; appends if the file is $"+jobfiles.EnvSummary)
+	output.JUnitFlag.Define(cmd.Flags(), &a.job.JUnit, "write the result as JUnit XML, for a CI system")
+	output.SummaryFlag.Define(cmd.Flags(), &a.job.Summary, "write the result as Markdown; appends if the file is $"+output.EnvSummary)
 	work := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !a.job.Enabled() {
 			return work(cmd, args)
-		}
-		if err := a.job.Check(); err != nil {
-			return err
 		}
 		if err := a.job.Begin(a.jobCommand(cmd, t)); err != nil {
 			return failed(err)

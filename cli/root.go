@@ -27,6 +27,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/interimcheck"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/internal/suggest"
 	"github.com/torture-harness/torture/cli/process"
@@ -129,14 +130,20 @@ func (a *app) execute() (code int) {
 		return exitCode(err, a.stderr)
 	}
 	if !internalCommand(a.args) && !asksForHelp(a.args) {
-		jobfiles.RemoveOlder(a.args)
+		output.RemoveOlder(a.args)
 	}
 	a.separateSystems()
 	root := newTopLevel(a)
 	a.subcommands.addFor(root, a.args)
 	args := joinSwitches(a.withProgramTarget(root, a.args), a.catalogue())
 	root.SetArgs(args)
-	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { a.noteRepeats(cmd, args) }
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		err := output.CheckFlags(cmd.Flags()) // noteRepeats parses them again
+		if err == nil {
+			a.noteRepeats(cmd, args)
+		}
+		return err
+	}
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	ctx := pinned.NewContext(context.Background())

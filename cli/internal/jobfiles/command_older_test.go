@@ -50,7 +50,7 @@ func TestOlderResultOfRunIsWithdrawn(t *testing.T) {
 	clitest.Run(t, "run", "total", "--world", "sim", "--seed", "1", "--nemesis", "none", "--time-limit", "1s", "--store", runs).Want(t, clitest.ExitValid)
 	dir := clitest.OnlyRun(t, runs)
 	history := filepath.Join(dir, "history.jsonl")
-	clitest.Run(t, "check", history, "--checker", "stats", "--report", dir).Want(t, clitest.ExitUsage, "this is the directory of a run")
+	clitest.Run(t, "check", history, "--checker", "stats", "--report", dir).Want(t, clitest.ExitUsage, "part of the stored run")
 	whole := clitest.Read(t, history)
 	clitest.Put(t, history, whole+`{"process":"n1","type":"info","f":"crash","value":{"kind":"exit 3"}}`+"\n")
 	clitest.Start(t, clitest.Self(t), []string{clitest.EnvFileSize + "=10"}, "check", dir).Wait(t).Want(t, clitest.ExitFailed, "INVALID")

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/jobfiles"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
@@ -247,8 +247,8 @@ func TestJobFilesOnFullDisk(t *testing.T) {
 	}
 }
 
-// A summary is appended to the file in which GitHub collects summaries. Any other
-// file is replaced.
+// A summary is appended to the file in which GitHub collects summaries. An earlier
+// summary in any other file is replaced.
 func TestSummaryFiles(t *testing.T) {
 	history := clitest.Write(t, "h.jsonl", twoReads)
 	check := func(summary string) {
@@ -256,7 +256,7 @@ func TestSummaryFiles(t *testing.T) {
 		clitest.Run(t, "check", history, "--checker", "linearizable", "--store", t.TempDir(), "--summary", summary).Want(t, clitest.ExitInvalid)
 	}
 	collected := clitest.Write(t, "collected.md", "| of another |\n")
-	t.Setenv(jobfiles.EnvSummary, collected)
+	t.Setenv(output.EnvSummary, collected)
 	link := filepath.Join(t.TempDir(), "link.md")
 	if err := os.Symlink(collected, link); err != nil {
 		t.Fatal(err)
@@ -266,7 +266,7 @@ func TestSummaryFiles(t *testing.T) {
 	if s := clitest.Read(t, collected); !strings.HasPrefix(s, "| of another |\n\n### INVALID") || strings.Count(s, "\n\n### INVALID: torture check\n") != 2 {
 		t.Errorf("got\n%s", s)
 	}
-	own := clitest.Write(t, "own.md", "before")
+	own := clitest.Write(t, "own.md", "")
 	check(own)
 	check(own)
 	if s := clitest.Read(t, own); !strings.HasPrefix(s, "### INVALID") || strings.Count(s, "### ") != 1 {

@@ -5,22 +5,16 @@ package jobfiles
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/report"
 )
 
-// EnvSummary is the environment variable with the path of a file to which all commands of
-// a GitHub Actions step append their summaries.
-const EnvSummary = "GITHUB_STEP_SUMMARY"
-
-// Files collects the result of one command. The command calls Check and Begin, then one of the
+// Files collects the result of one command. The command calls Begin, then one of the
 // methods Add…, and last End. Without a file to write, the methods Add… do nothing.
 type Files struct {
 	JUnit, Summary string // paths; "": the file is not wanted
@@ -50,35 +44,18 @@ func (j *Files) Enabled() bool { return j.JUnit != "" || j.Summary != "" }
 // SetClass replaces the JUnit class, for a command that learns it after Begin.
 func (j *Files) SetClass(class string) { j.job.Class = class }
 
-// Check returns an error if a path is a folder, or if both paths are the same.
-func (j *Files) Check() error {
-	for _, f := range []struct{ flag, path string }{{"--junit", j.JUnit}, {"--summary", j.Summary}} {
-		if info, err := os.Stat(f.path); err == nil && info.IsDir() {
-			return fmt.Errorf("%s %s: this is a folder. Name a file in it", f.flag, f.path)
-		}
-	}
-	if j.JUnit != "" && filepath.Clean(j.JUnit) == filepath.Clean(j.Summary) {
-		return fmt.Errorf("--junit and --summary name the same file, %s. Name two files", j.JUnit)
-	}
-	return nil
-}
-
-// Begin fails if a file cannot be written, so that c need not start its work. It removes the old
-// files, and writes a JUnit file that reports an unfinished command. That file remains if the
-// process is killed before End.
+// Begin fails if a file cannot be written, so that c need not start its work. It writes a JUnit file
+// that reports an unfinished command. That file remains if the process is killed before End.
+// output.Check must have accepted the paths.
 func (j *Files) Begin(c Command) error {
 	j.command, j.job = c, report.Job{Name: c.Name, Class: c.Class, Began: time.Now()}
-	for _, path := range []string{j.JUnit, j.Summary} {
-		if path != "" && replaceable(path) && !shared(path) {
-			remove(path)
-		}
-	}
 	if j.Summary != "" {
-		if err := trySummary(j.Summary); err != nil {
-			return fmt.Errorf("--summary: %w", err)
+		err := output.SummaryFlag.File(j.Summary).Try()
+		if err != nil {
+			return err
 		}
 	}
-	if j.JUnit == "" || !replaceable(j.JUnit) {
+	if j.JUnit == "" || !output.JUnitFlag.File(j.JUnit).Replaces() {
 		return nil // a second document in a pipe could not replace the first
 	}
 	lost := j.job
@@ -100,17 +77,12 @@ func (j *Files) End(verdict checker.Verdict, failure error) error {
 		unwritten = append(unwritten, j.writeJUnit(j.job))
 	}
 	if j.Summary != "" {
-		if err := writeSummary(j.Summary, append(report.Summary(j.job), j.reports.String()...)); err != nil {
-			unwritten = append(unwritten, fmt.Errorf("--summary: %w", err))
-		}
+		unwritten = append(unwritten, output.SummaryFlag.File(j.Summary).Write(append(report.Summary(j.job), j.reports.String()...)))
 	}
 	return errors.Join(unwritten...)
 }
 
 // writeJUnit replaces the content of the JUnit file.
 func (j *Files) writeJUnit(job report.Job) error {
-	if err := replaceFile(j.JUnit, report.JUnit(job)); err != nil {
-		return fmt.Errorf("--junit: %w", err)
-	}
-	return nil
+	return output.JUnitFlag.File(j.JUnit).Write(report.JUnit(job))
 }

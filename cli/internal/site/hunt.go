@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/results/tracker"
@@ -145,8 +146,5 @@ func WriteHunt(file string, r hunts.Result, limits store.Limits) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return err
-	}
-	return store.Dir(dir).SaveFile(filepath.Base(file), page)
+	return output.File{Source: "the page of the hunt", Path: file, Kind: output.Page}.Write(page)
 }
