@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/proc"
+	"github.com/torture-harness/torture/internal/results/trust"
 	"github.com/torture-harness/torture/internal/worlds/testclient"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -99,6 +100,7 @@ func runCommand(t testing.TB, connect system.Connect, flags []string) (*conduct.
 	}
 	cmd := proc.Torture(ctx, program, append(args, flags...)...)
 	cmd.Stderr, cmd.WaitDelay = t.Output(), cleanupTime
+	cmd.Env = append(os.Environ(), trust.EnvState+"="+t.TempDir()) // the command of the clients is new in each run, and ends with it
 	var o conduct.Outcome
 	decoded, err := proc.Decode(cmd, &o)
 	broken := clients.Close()

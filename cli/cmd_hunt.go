@@ -21,6 +21,7 @@ import (
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
+	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -69,6 +70,7 @@ const workersUsage = "number of runs in parallel, each in a process of its own; 
 
 // huntTarget hunts in t, and prints the result.
 func huntTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err error) {
+	a.trust = conduct.OwnRun // a hunt shrinks only what it has found, also where nothing can be remembered
 	env, err := a.planner().HuntEnv(t, s, a.console().warnLines)
 	if err != nil {
 		return err

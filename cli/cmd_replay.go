@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -39,8 +40,10 @@ node that leads now.
 
 For a real system, replay repeats the faults while clients run the workload anew.
 It starts the images and executes the commands in the run's system.json. After a
-run with --at, it writes to the addresses in that file. Read it before you replay
-a run of somebody else. Replay refuses a run with --fault.
+run with --at, it writes to the addresses in that file. Replay refuses a run with --fault.
+
+If a run has commands, containers or addresses that you have never given, replay
+shows them and stops. --trust agrees to them, and torture remembers that.
 
 A shrunk run has a schedule, schedule.jsonl. Its first line names the target and
 its settings. Each other line is an operation or a fault.` + exitStatus + seeAlso("run-files"),
@@ -118,12 +121,23 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 	}
 	a.addLimitFlags(cmd)
 	a.addContainerFlags(cmd)
+	a.addTrustFlag(cmd)
 	cmd.Flags().StringVar(&world, "world", "", "where nodes run: sim or docker (default: the world of the run)")
 	complete(cmd, "world", spec.Worlds()...)
 	cmd.Flags().IntVar(&times, "times", 1, "number of replays")
-	help.Group(cmd, "Main flags", "world times")
+	help.Group(cmd, "Main flags", "world times trust")
 	help.Group(cmd, "Containers and input", containerFlagNames+" "+limitFlags)
 	return cmd
+}
+
+// addTrustFlag adds the flag --trust to a command that executes a stored run.
+func (a *app) addTrustFlag(cmd *cobra.Command) {
+	agrees := cmd.Flags().Bool("trust", false, "agree to the commands, containers and addresses of somebody else's run, and remember that")
+	cmd.PreRun = func(*cobra.Command, []string) {
+		if *agrees {
+			a.trust = conduct.Agreed
+		}
+	}
 }
 
 // announceSystem tells the user what the replay of the system s executes. s may be nil.

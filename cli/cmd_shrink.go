@@ -34,7 +34,7 @@ of anomaly. If the result is smaller, it is stored as DIR-shrunk. torture replay
 From a run in containers it removes faults and shortens the load. Each try is a replay in real time,
 and several run at once. In the end, shrink measures how often the result fails. If no replay fails, it
 exits with 2. Like replay, it starts the images and executes the commands in the run's system.json,
-or that of --bin.` + exitStatus + seeAlso("run-files"),
+or that of --bin. If you have never given these, it shows them and stops, unless you pass --trust.` + exitStatus + seeAlso("run-files"),
 		Example: cmp.Or(
 			examples(a.sample(), "hunt TARGET --bug BUG --no-shrink --store found  # a failing run to try"),
 			examples(a.sample(), "hunt TARGET --no-shrink --store found  # search for a failing run"),
@@ -71,7 +71,8 @@ or that of --bin.` + exitStatus + seeAlso("run-files"),
 	a.addLimitFlags(cmd)
 	cmd.Flags().DurationVar(&limit, "limit", 0, "time limit; the result is the smallest schedule so far (default 1m; 30m in real time)")
 	a.addContainerFlags(cmd)
-	help.Group(cmd, "Flags", "limit "+containerFlagNames+" "+limitFlags)
+	a.addTrustFlag(cmd)
+	help.Group(cmd, "Flags", "limit trust "+containerFlagNames+" "+limitFlags)
 	return cmd
 }
 

@@ -40,6 +40,7 @@ import (
 	"github.com/torture-harness/torture/internal/runs/containers"
 	"github.com/torture-harness/torture/internal/worlds/pinned"
 	"github.com/torture-harness/torture/internal/worlds/relay"
+	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets"
 )
@@ -59,6 +60,7 @@ type app struct {
 	hangLimit      time.Duration  // time after which a run without progress is aborted; 0: the default of package conduct
 	handlerLimit   time.Duration  // real time that a simulated node may spend in one handler; 0: the default of package conduct
 	job            jobfiles.Files // files for CI systems
+	trust          conduct.Trust  // which stored runs the command may execute
 	containers     containers.Options
 	sabotage       sim.Sabotage      // makes simulated faults fail silently, to test that torture notices; "" outside of tests
 	targets        targets.Catalogue // targets of this program that the simulator can run

@@ -14,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/results/trust"
 )
 
 var rewrite = flag.Bool("rewrite", false, "update the expected output in testdata/script and in the documents")
@@ -50,6 +51,7 @@ func scriptParams(t *testing.T, program string) testscript.Params {
 			}
 			env.Setenv("PATH", bin+string(os.PathListSeparator)+env.Getenv("PATH"))
 			env.Setenv("DOCKER_HOST", clitest.NoEngine)
+			env.Setenv(trust.EnvState, os.Getenv(trust.EnvState))
 			env.Setenv("TZ", "UTC")
 			return nil
 		},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/proc"
+	"github.com/torture-harness/torture/internal/testaid/teststate"
 )
 
 // asClient is the argument that makes the test's program the client of the benchmarks in this file.
@@ -24,7 +25,7 @@ func TestMain(m *testing.M) {
 		serveFromMemory(os.Stdin, os.Stdout)
 		return
 	}
-	m.Run()
+	teststate.Run(m)
 }
 
 // serveFromMemory is a client program that is its own store, so a run may have only one. It serves

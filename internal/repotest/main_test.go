@@ -5,7 +5,11 @@ import (
 	"os"
 	"sync"
 	"testing"
+
+	"github.com/torture-harness/torture/internal/testaid/teststate"
 )
+
+func TestMain(m *testing.M) { teststate.Run(m) }
 
 var changeToRoot = sync.OnceValue(func() error { return os.Chdir("../..") })
 

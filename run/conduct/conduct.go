@@ -48,6 +48,7 @@ type Conductor struct {
 	// commands that messages recommend begin with it. "" stands for "torture".
 	Program string
 	Limits  store.Limits // of the files that are read
+	Trust   Trust        // which stored runs Replay and Shrink may execute
 	// Logger returns the logger of a run. It must write to file, and may write elsewhere
 	// too. If it is nil, the log goes to file only.
 	Logger func(file *os.File) *zap.Logger
@@ -79,6 +80,8 @@ var ErrNotJudged = errors.New("the run was interrupted before its history was ch
 // Do does one run: directory, world, loop, verdict and reports. The history is kept and
 // the world removed in any case. If same is not nil, the run must repeat that history. An
 // error is torture's own failure or ErrNotJudged; there may be an outcome with it.
+//
+// Do executes whatever tr names, and remembers it as given by the user: see Admit.
 func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Outcome, error) {
 	secrets := secretsOf(tr)
 	o, err := c.do(ctx, tr, same, secrets)
@@ -125,6 +128,7 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 	log := maskedLogger(c.logger(logFile), secrets)
 	defer func() { _ = log.Sync() }()
 	log.Info("run begins", zap.Any("manifest", m))
+	c.remember(tr, log)
 
 	check := fmt.Sprintf("%s check %s judges the recorded history", c.program(), shell.Path(dir))
 	defer c.leaves("")
@@ -168,6 +172,7 @@ func (c *Conductor) do(ctx context.Context, tr *run.Trial, same *Identity, secre
 		runErr = errors.Join(runErr, err)
 	}
 	o, err := c.JudgeBy(ctx, realsystem.JudgeOf(tr.System), tr, dir, runErr)
+	c.rememberCopies(tr, o, log)
 	if o != nil && runErr == nil {
 		o.RemovalError = removal.Error()
 		err = errors.Join(err, o.transcribe(tr))

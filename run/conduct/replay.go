@@ -25,7 +25,8 @@ type Replay struct {
 }
 
 // Replay prepares the repetition of path, which is a run's directory, or a schedule whose
-// first line says what to run. world is the world to use; "" is the original one.
+// first line says what to run. world is the world to use; "" is the original one. It fails unless Admit
+// accepts the run.
 func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -103,6 +104,9 @@ func (c *Conductor) Replay(path, world string) (*Replay, error) {
 	recorded := m
 	m.ID = ""
 	r.Trial, err = c.Trial(t, m, script)
+	if err == nil {
+		err = c.Admit(r.Trial, path)
+	}
 	if err == nil && !info.IsDir() && !moves && r.Trial.Place.Repeatable() {
 		r.recorded = c.recordedElsewhere(path, recorded)
 	}

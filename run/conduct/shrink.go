@@ -42,6 +42,10 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 	if handler := endless(h); handler != "" {
 		return nil, Unfit(fmt.Sprintf("%s ends in a livelock of %s: a smaller part would not end either", dir, handler))
 	}
+	err := c.Admit(tr, dir)
+	if err != nil {
+		return nil, Unfit(err.Error())
+	}
 	if tr.Manifest.Program != nil {
 		if _, err := c.recall(tr); err != nil {
 			return nil, Unfit(err.Error())

@@ -17,8 +17,11 @@ import (
 	"github.com/torture-harness/torture/internal/data/upgrade"
 	"github.com/torture-harness/torture/internal/hunts/kube"
 	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/results/trust"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
 )
 
 // Images has the functions of package docker that supply the content of the pods' image.
@@ -71,6 +74,7 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 		}
 	}
 	p.Warn("pushing the image " + job.Image())
+	images = images.remembering(p.Conductor.Targets, *c.Trial)
 	if c.Trial.System != nil {
 		if err := images.addSystem(ctx, bundle, *c.Trial.System, s.Declared()); err != nil {
 			return job, err
@@ -87,6 +91,30 @@ func (p *Pods) Push(ctx context.Context, c *Campaign, images Images) (job kube.J
 		}
 	}
 	return job, job.Push(ctx, bundle)
+}
+
+// remembering notes that the user has given the program of tr. It returns images whose Resolve does the same
+// for each system that goes to the pods. The runs that come back are not trusted as such, since others can write
+// to a cluster. If nothing can be noted, their replays ask.
+func (images Images) remembering(builtin targets.Catalogue, tr run.Trial) Images {
+	remember := func(s *system.System) {
+		tr.System = s
+		request, err := trust.Given(builtin, &tr)
+		if err == nil {
+			_ = request.Remember()
+		}
+	}
+	remember(nil)
+	resolve := images.Resolve
+	images.Resolve = func(ctx context.Context, s system.System, say func(string)) (system.System, error) {
+		s, err := resolve(ctx, s, say)
+		if err == nil {
+			remember(&s)
+			remember(new(upgrade.Without(s))) // for seeds without that fault
+		}
+		return s, err
+	}
+	return images
 }
 
 // arch returns the architecture of the pods. The images of a system decide it, or else --binary, or else the cluster.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/spec"
+	"github.com/torture-harness/torture/internal/testaid/teststate"
 )
 
 // Exit codes of torture. They repeat those of package cli, so that a test fails if one changes.
@@ -44,7 +45,7 @@ func Main(m *testing.M, torture func()) {
 	}
 	flag.Parse()
 	_ = flag.Set("test.parallel", "8") // those that are parallel wait for processes, most of the time
-	code := m.Run()
+	code := teststate.Run(m)
 	if builtDir != "" {
 		os.RemoveAll(builtDir)
 	}

@@ -78,7 +78,7 @@ type Run struct {
 }
 
 // Open returns the run in dir, whose trial and history are tr and h. It returns an error unless its
-// stored verdict is invalid.
+// stored verdict is invalid, and c admits it.
 func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, options Options) (*Run, error) {
 	dir = filepath.Clean(dir)
 	if err := realsystem.CheckRepeatable(dir); err != nil {
@@ -97,6 +97,10 @@ func Open(c *conduct.Conductor, tr *run.Trial, h histories.History, dir string, 
 	anomalies := slices.DeleteFunc(slices.Clone(stored.Result.Anomalies), func(a checker.Anomaly) bool { return !violates(stored.Result, a) })
 	if len(anomalies) == 0 || h.Len() == 0 || slices.ContainsFunc(anomalies, outside) {
 		return nil, fmt.Errorf("%s: the result does not fit the history. Judge the run again: %s check %s", dir, c.Program, shell.Path(dir))
+	}
+	err := c.Admit(tr, dir)
+	if err != nil {
+		return nil, err
 	}
 	a := story.ExplainedFirst(story.Run{History: h, Checker: stored.Result.Checker, Foreign: tr.Manifest.System}, anomalies)[0]
 	if options.Find != nil {
