@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -173,6 +174,7 @@ func (h *host) compact() error {
 // crash records the panic that ends the node. The effects of the panicked step are
 // discarded.
 func (h *host) crash(p *node.Panic) error {
+	p.Error = secret.MaskPositions(p.Error)
 	h.cfg.Log.Error("the node panicked", zap.String("error", p.Error), zap.Strings("stack", p.Stack))
 	value, err := json.Marshal(p)
 	if err == nil {

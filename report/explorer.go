@@ -202,7 +202,7 @@ func (x *explorer) logLines(dir string, c clock, focus int, secrets *secret.Set)
 		x.logsCut, x.logsTimed = x.logsCut || !whole, x.logsTimed || len(lines) > 0
 		for _, line := range lines {
 			at := min(max(0, micros(line.Time)-c.origin), x.End) // a node logs before the run, and after it
-			events = append(events, event{time: at, op: -1, end: -1, kind: eventLog, node: node, value: []byte(secrets.Text(string(ansi.Strip([]byte(line.Text)))))})
+			events = append(events, event{time: at, op: -1, end: -1, kind: eventLog, node: node, value: []byte(secrets.Log(string(ansi.Strip([]byte(line.Text)))))})
 		}
 	}
 	return events

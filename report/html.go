@@ -20,6 +20,7 @@ import (
 	"github.com/torture-harness/torture/internal/judge/fact"
 	grounds "github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/results/tracker"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report/internal/cast"
 	"github.com/torture-harness/torture/report/story"
@@ -180,7 +181,7 @@ func newView(in Input) view {
 	cs := slices.Collect(h.Spans())
 	every, services := in.faults(), in.services()
 	fs := every[:min(len(every), faultsMax)]
-	secrets := realsystem.SecretsIn(in.Dir)
+	secrets := cmp.Or(realsystem.SecretsIn(in.Dir), envsecret.Set())
 	v := view{
 		Title: plain(clip(in.title(), 200)), Verdict: in.Result.Verdict.String(), Vacuous: in.Result.Verdict == checker.Vacuous, Input: in, Facts: in.facts(),
 		Kinds: kindCounts(in.Result, in.Result.Anomalies), Looked: services.AnnotateAll(in.Result.Checked), Not: services.AnnotateAll(in.Result.Unchecked),

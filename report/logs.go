@@ -73,7 +73,7 @@ func tail(d store.Dir, node string, secrets *secret.Set) (text string, cut bool,
 		lines, start = lines[n:], 1
 	}
 	for i, l := range lines {
-		lines[i] = plain(clip(secrets.Text(strings.TrimSuffix(l, "\r")), 2000))
+		lines[i] = plain(clip(secrets.Log(strings.TrimSuffix(l, "\r")), 2000))
 	}
 	return strings.Join(lines, "\n"), start > 0, nil
 }

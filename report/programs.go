@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/workloads/maelstrom"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/report/story"
 )
 
@@ -44,12 +45,15 @@ func stderrOf(dir, node string) []story.Sentence {
 	size, _ := f.Seek(0, io.SeekEnd) // after an error, nothing is read
 	end, _ := io.ReadAll(io.NewSectionReader(f, max(0, size-stderrBytes), stderrBytes))
 	lines := bytes.FieldsFunc(end, func(r rune) bool { return r == '\n' || r == '\r' })
+	if size > stderrBytes && len(lines) > 1 { // the cut may have taken the name from a secret
+		lines = lines[1:]
+	}
 	if len(lines) == 0 {
 		return []story.Sentence{{Text: node + " wrote nothing to stderr."}}
 	}
 	quote := story.Sentence{Text: "The stderr of " + node + " ends with:"}
 	for _, line := range lines[max(0, len(lines)-stderrLines):] {
-		quote.Steps = append(quote.Steps, story.Step{Text: clip(strings.ReplaceAll(string(line), "\t", " "), 300)})
+		quote.Steps = append(quote.Steps, story.Step{Text: clip(strings.ReplaceAll(envsecret.Set().Log(string(line)), "\t", " "), 300)})
 	}
 	return []story.Sentence{quote}
 }

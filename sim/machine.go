@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/internal/worlds/guest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
@@ -208,6 +209,7 @@ func (w *World) attempt(m *machine, h int32, handle func()) (ok bool) {
 		return true
 	}
 	m.env.End()
+	p.Error = secret.MaskPositions(p.Error)
 	w.record(m.process, histories.PanicRecord, p)
 	m.broke = true
 	w.crash(m, histories.Crash{Kind: histories.CrashPanic})

@@ -1,6 +1,7 @@
 package conduct
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -17,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/internal/judge/fact"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/results/crashlog"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/internal/worlds/runlog"
 	"github.com/torture-harness/torture/run"
 )
@@ -37,7 +39,7 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 	if len(anomalies) == 0 || len(logged) == 0 && tr.System == nil {
 		return
 	}
-	r := newLogReader(store.Dir(dir), newRoster(tr), h, secrets)
+	r := newLogReader(store.Dir(dir), newRoster(tr), h, cmp.Or(secrets, envsecret.Set()))
 	damage := extent.NewIndex(h, anomalies)
 	for i, a := range anomalies {
 		if len(a.Ops) == 0 || slices.Min(a.Ops) < 0 || slices.Max(a.Ops) >= h.Len() {

@@ -55,7 +55,7 @@ func (l *nodeLog) until(t histories.Time) int {
 // crash may have a changed part of a line, in which they could no longer be found.
 func (l *nodeLog) text(i int) string {
 	text := l.lines[i].Text
-	return l.secrets.Text(string(ansi.Strip([]byte(shortened(text, parsedMax)))))
+	return l.secrets.Log(string(ansi.Strip([]byte(shortened(text, parsedMax)))))
 }
 
 // quoteLine returns the quote of line i.

@@ -11,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/run"
 )
 
@@ -49,14 +50,22 @@ func nodeLogs(dir string, tr *run.Trial, h histories.History) checker.Checker {
 	return health.Logs(read, due, found, more)
 }
 
-// searchLog returns the results of health.MatchLogs for the log of a node.
+// searchLog returns the results of health.MatchLogs for the log of a node. The lines are matched before they are masked.
 func searchLog(dir, node string, patterns []*regexp.Regexp) (found []checker.Anomaly, matched int, err error) {
 	f, err := store.Dir(dir).OpenNode(node, store.NodeLogName)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer f.Close()
-	return health.MatchLogs(node, f, patterns)
+	found, matched, err = health.MatchLogs(node, f, patterns)
+	secrets := envsecret.Set()
+	for i, a := range found {
+		found[i].Why = secrets.Log(a.Why)
+		for name, value := range a.Facts {
+			a.Facts[name] = secrets.Strings(value, secrets.Log)
+		}
+	}
+	return found, matched, err
 }
 
 // dateLines gives each anomaly of a node's log the record of its line, so that reports can name the

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"path"
@@ -9,11 +10,12 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/runfile"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/internal/worlds/runlog"
 )
 
-// Any user of the machine can reach the server. So it does not pass on the secrets of a real system's run.
+// Any user of the machine can reach the server. So it does not pass on the secrets of a run.
 
 // isPrivate reports whether a path within the store may have secrets that the server cannot mask: those of a declaration,
 // a mounted file, a disk, or a run in a temporary folder. It ignores case, as some file systems do.
@@ -22,20 +24,18 @@ func isPrivate(name string) bool {
 	return runfile.IsOfSystem(inRun) || strings.Contains("/"+inRun, "/.")
 }
 
-// maskedLog returns the content of the file f of the store without secrets. ok is false unless f is a log of a real system.
+// maskedLog returns the content of the file f of the store without secrets. ok is false unless f is a log.
 func (s *Server) maskedLog(name string, f io.Reader) (text string, ok bool, err error) {
 	base := strings.ToLower(path.Base(name))
 	if base != store.NodeLogName && path.Ext(base) != ".log" {
 		return "", false, nil
 	}
 	run, _, _ := strings.Cut(name, "/")
-	if _, err := s.stat(run + "/" + store.SystemName); err != nil {
-		return "", false, nil
-	}
+	_, undeclared := s.stat(run + "/" + store.SystemName)
 	secrets := realsystem.SecretsIn(filepath.Join(s.Store, run))
-	if secrets == nil {
+	if undeclared == nil && secrets == nil {
 		return "", true, errors.New("this log may have secrets, and the run's " + store.SystemName + " cannot be read. Open the log in the run's directory")
 	}
 	content, err := io.ReadAll(io.LimitReader(f, 2*runlog.Limit))
-	return secrets.Text(string(content)), true, err
+	return cmp.Or(secrets, envsecret.Set()).Log(string(content)), true, err
 }

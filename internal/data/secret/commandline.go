@@ -3,6 +3,7 @@ package secret
 import (
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // ofService matches the text before the name in a value such as --treat auth=internal. In these flags of torture, the
@@ -20,6 +21,17 @@ func inCommandLine(args []string, i int) []span {
 		previous = args[i-1] + " "
 	}
 	return slices.DeleteFunc(spans, func(s span) bool { return ofService.MatchString(previous + args[i][:s.context]) })
+}
+
+// firstPieces returns the part of each secret before a comma. A flag that takes a list splits its value there, and
+// an error may quote one piece.
+func firstPieces(arg string, spans []span) (pieces []span) {
+	for _, s := range spans {
+		if comma := strings.IndexByte(arg[s.from:s.to], ','); comma > 0 {
+			pieces = append(pieces, span{s.context, s.from, s.from + comma})
+		}
+	}
+	return pieces
 }
 
 var (

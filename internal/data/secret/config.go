@@ -54,17 +54,57 @@ var (
 )
 
 // hints has a part of each name and each phrase that marks a secret. A line without one needs no slow search.
-var hints = strings.Fields("pass pw secret cred token auth cookie salt key identified bearer login sqlplus user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
+var hints = strings.Fields("pass pw secret cred token auth cookie salt identified bearer login sqlplus user -u @ mysql mariadb -cli mongo cqlsh sqlcmd curl mosquitto rabbitmq")
+
+// hasHint reports whether a line may have a secret. The word "key" alone marks none, and is frequent in logs.
+func hasHint(line string) bool {
+	lower := strings.ToLower(line)
+	for before, rest, found := strings.Cut(lower, "key"); found; before, rest, found = strings.Cut(rest, "key") {
+		if before != "" && !strings.ContainsAny(before[len(before)-1:], ` "':{,`) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) })
+}
 
 func inConfig(content string) (spans []span) {
 	start := 0
 	for line := range strings.Lines(joinedLines(content)) {
-		lower := strings.ToLower(line)
-		if slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) {
+		if hasHint(line) {
 			spans = append(spans, shifted(inSetting(line), start)...)
 		}
 		spans = append(spans, shifted(matchesOf(loginLine, line), start)...)
 		start += len(line)
+	}
+	return append(spans, belowNames(content)...)
+}
+
+var (
+	// blockHead matches the line before a block of YAML, with its indentation and its name.
+	blockHead = regexp.MustCompile(`(?m)^([ -]*)["']?([A-Za-z_][\w.-]*)["']?: *[|>][+\d-]* *\r?\n`)
+	// listedVariable matches a variable of Kubernetes, with its name and its value.
+	listedVariable = regexp.MustCompile(`\bname: *["']?([\w.-]+)["']? *\r?\n *value: *([^\s|>][^\r\n]*)`)
+)
+
+// belowNames returns the secrets of YAML that are not on the line of their names.
+func belowNames(content string) (spans []span) {
+	for _, at := range blockHead.FindAllStringSubmatchIndex(content, -1) {
+		if !IsName(content[at[4]:at[5]]) {
+			continue
+		}
+		end, indent := at[1], strings.Repeat(" ", at[3]-at[2]+1)
+		for line := range strings.Lines(content[end:]) {
+			if !strings.HasPrefix(line, indent) {
+				break
+			}
+			end += len(line)
+		}
+		spans = append(spans, span{at[1], at[1], end})
+	}
+	for _, at := range listedVariable.FindAllStringSubmatchIndex(content, -1) {
+		if IsVariable(content[at[2]:at[3]], unquoted(content[at[4]:at[5]])) {
+			spans = append(spans, withoutReferences(content, []span{{at[4], at[4], at[5]}}, reference)...)
+		}
 	}
 	return spans
 }

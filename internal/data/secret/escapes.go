@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"encoding/base64"
 	"fmt"
 	"html"
 	"regexp"
@@ -17,6 +18,8 @@ var escapes = []func(string) string{
 	strings.NewReplacer(`'`, `'\''`).Replace,
 	html.EscapeString,
 	func(s string) string { return strings.ReplaceAll(html.EscapeString(s), "+", "&#43;") },
+
+	func(s string) string { return base64.RawStdEncoding.EncodeToString([]byte(s)) },
 
 	// JSON, as Go, Python and PHP write it.
 	strings.NewReplacer(`\`, `\\`, `"`, `\"`, "<", `\u003c`, ">", `\u003e`, "&", `\u0026`).Replace,

@@ -13,6 +13,12 @@ var (
 	fileContent = regexp.MustCompile("^\"?(?:\\$\\(|`)(?:cat +|< *)([^)`;|]+)")
 )
 
+// NamesFile reports whether a variable of this name has the path of a file of secrets, as TOKEN_FILE does.
+func NamesFile(name string) bool {
+	bare := fileSuffix.ReplaceAllString(name, "")
+	return bare != name && IsName(bare)
+}
+
 // FilesIn returns the paths of the files that a shell command names as those of secrets. The forms are
 // --password-file PATH, TOKEN_FILE=PATH, PASSWORD=$(cat PATH), and --creds PATH for the credentials of NATS.
 func FilesIn(text string) (paths []string) {

@@ -14,7 +14,7 @@ var (
 	// strongWord matches the words that mark a secret anywhere in a name.
 	strongWord = regexp.MustCompile(`passw(?:or)?d|passphrase|secret|credential`)
 	// lastWord matches the words that mark a secret only at the end of a name.
-	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|(?:root|admin|bind|db)?pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master)?auth|authorization|cookie|salt|creds?)$`)
+	lastWord = regexp.MustCompile(`^(?:(?:require|db|root|admin|user|store|key|my|pg)?pass|(?:root|admin|bind|db)?pw|pwd|\w*token|(?:api|access|private|master|license)key|(?:master|primary)?auth|authorization|cookie|salt|creds?)$`)
 )
 
 // aboutSecrets are the last words of names whose values only describe a secret, as in POSTGRES_PASSWORD_FILE.

@@ -13,6 +13,9 @@ type span struct{ context, from, to int }
 var programOptions = []struct{ programs, option string }{
 	{`mysql\w*|mariadb[\w-]*`, `-p`},
 	{`(?:redis|valkey|keydb)-(?:cli|benchmark)`, `(?:-a|(?i:auth))\s+`},
+	{`(?:redis|valkey|keydb)-cli`, `(?i:auth2|hello\s+\d\s+auth)\s+\S+\s+`},
+	{`(?:redis|valkey|keydb)-cli`, `(?i:acl\s+setuser)\s(?:[^;&|\n]*?\s)??(?:['"]|\\)>`},
+	{`mysqladmin|mariadb-admin`, `password\s+`},
 	{`rabbitmqctl`, `(?:add_user|change_password|authenticate_user)\s+\S+\s+`},
 	{`mongo\w*|cqlsh|sshpass|rabbitmqadmin`, `-p\s*`},
 	{`sqlcmd|mosquitto_\w+`, `-P\s*`},
@@ -51,8 +54,14 @@ var (
 		regexp.MustCompile(`(?i)\b(?:bearer|authorization\\?['"]?[=:] *\\?['"]?[a-z-]+)(?: +|%20)(\w[\w.~+/=-]{7,})`),
 		regexp.MustCompile(`\b(?:machine|login) +\S+ +(?:\S+ +)*?password +(\S+)`), // .netrc
 		regexp.MustCompile(`(?i)\b(?:identified(?: with \w+)? by|password) +'([^']+)'`),
+		regexp.MustCompile(`(?i)password(?: +for +\S+)? += *'([^']+)'`), // SQL
+		regexp.MustCompile(`(?i)\bsentinel +auth-pass +\S+ +['"]?([^\s'"]+)`),
 		regexp.MustCompile(`\bAUTH +(?:\S+ +)?([^\s'"]+)\r?\n`),
 	}
+	// setter matches a command that takes the names and values of settings as words, with these words.
+	setter = regexp.MustCompile(`(?i)\b(?:config(?:ure)?|sentinel)['"]?\s+['"]?set['"]?(\s(?:'[^'\n]*'|"[^"\n]*"|[^;&|\n])*)`)
+	// settingName matches such a name, and the text up to its value.
+	settingName = regexp.MustCompile(`([A-Za-z_][\w.-]*)(?:\\?['"])?[ \t]+`)
 	// schemeOnly matches a header's name and the scheme before its token.
 	schemeOnly = regexp.MustCompile(`^(?i:[\w.-]*authorization[=:] *(?:bearer|basic|token) )$`)
 )
@@ -115,7 +124,7 @@ func inHeaders(text string) (spans []span) {
 func inCommand(text string) []span {
 	text = joinedLines(text)
 	c := parse(text)
-	spans := slices.Concat(c.afterNames(), c.afterUsers(), beforeAddresses(text), inHeaders(text))
+	spans := slices.Concat(c.afterNames(), c.afterSetters(), c.afterUsers(), beforeAddresses(text), inHeaders(text))
 	for _, option := range options {
 		for _, at := range option.FindAllStringIndex(text, -1) {
 			spans = append(spans, c.secretAt(at[0], at[1]))
@@ -145,11 +154,17 @@ func (c command) names() (all []namedValue) {
 	for _, s := range slices.Concat(matchesOf(assigned, c.text), matchesOf(separate, c.text)) {
 		gap := nameGap.FindString(c.text[s.to:])
 		value := s.to + len(gap)
-		if nextIsOption := gap != "=" && strings.HasPrefix(c.text[value:], "-"); gap != "" && !nextIsOption {
+		if gap == "=" || gap != "" && !isOption(c.text[value:]) {
 			all = append(all, namedValue{s.from, s.to, value})
 		}
 	}
 	return all
+}
+
+// isOption reports whether text begins with an option, and not with a password whose first character is a dash.
+func isOption(text string) bool {
+	word, _, _ := strings.Cut(shellWord.FindString(text), "=")
+	return strings.HasPrefix(text, "--") || strings.HasPrefix(text, "-") && !looksGenerated(word[1:])
 }
 
 // afterNames returns the values of the variables and options whose names mark a secret.
@@ -158,6 +173,20 @@ func (c command) afterNames() (spans []span) {
 		if word := c.text[n.from:n.to]; IsName(word) || mayBeName(word) {
 			if s := c.secretAt(n.from, n.value); IsVariable(word, unquoted(c.text[s.from:s.to])) {
 				spans = append(spans, s)
+			}
+		}
+	}
+	return spans
+}
+
+// afterSetters returns the values of the settings whose names mark a secret, as in Redis's CONFIG SET requirepass X.
+func (c command) afterSetters() (spans []span) {
+	for _, words := range matchesOf(setter, c.text) {
+		for _, at := range settingName.FindAllStringSubmatchIndex(c.text[words.from:words.to], -1) {
+			name, value := words.from+at[2], words.from+at[1]
+			isValue := len(spans) > 0 && name < spans[len(spans)-1].to
+			if !isValue && IsName(c.text[name:words.from+at[3]]) {
+				spans = append(spans, c.secretAt(name, value))
 			}
 		}
 	}

@@ -53,7 +53,8 @@ func New(from Sources) *Set {
 		}
 	}
 	for i := range from.Own {
-		f.addArgument(from.Own, i, inCommandLine(from.Own, i))
+		spans := inCommandLine(from.Own, i)
+		f.addArgument(from.Own, i, append(spans, firstPieces(from.Own[i], spans)...))
 	}
 	for name, content := range from.Files {
 		f.add(content, inFile(name, content))

@@ -40,7 +40,7 @@ func System(addresses []string) (system.System, error) {
 	for i, address := range addresses {
 		host, port, err := net.SplitHostPort(address)
 		if number, _ := strconv.ParseUint(port, 10, 32); err != nil || number == 0 || number > 65535 || !hostName.MatchString(host) {
-			errs = append(errs, fmt.Errorf("address %q: want HOST:PORT, such as localhost:5432. A client program adds the login, and a built-in client needs a URL such as postgres://USER@HOST/DATABASE", withoutLogin(address)))
+			errs = append(errs, fmt.Errorf("address %q: want HOST:PORT, such as localhost:5432. A client program adds the login, and a built-in client needs a URL such as postgres://USER@HOST/DATABASE", withoutLogin(addresses, i)))
 		} else if slices.Contains(addresses[:i], address) {
 			errs = append(errs, fmt.Errorf("address %s is named twice: name each node once, and raise --clients for more load", address))
 		}
@@ -61,8 +61,20 @@ func Recovery(t workload.Traits) time.Duration {
 	return 0
 }
 
-// withoutLogin returns a mistaken address without the user and the password before its host.
-func withoutLogin(address string) string {
+// withoutLogin returns the mistaken address i without a user, a password or the value of a setting. A comma may have
+// split any of these, so the other addresses count too.
+func withoutLogin(addresses []string, i int) string {
+	address := addresses[i]
+	anyHas := func(pieces []string, mark string) bool { return strings.Contains(strings.Join(pieces, ","), mark) }
+	if anyHas(addresses[:i], "=") || anyHas(addresses[i+1:], "@") {
+		return secret.Mask
+	}
+	if name, _, assigns := strings.Cut(address, "="); assigns {
+		address = name + "=" + secret.Mask
+		if anyHas(addresses[i:i+1], "@") && !strings.Contains(name, "@") { // the = is part of a password
+			return secret.Mask
+		}
+	}
 	if at := strings.LastIndex(address, "@"); at >= 0 {
 		return secret.Mask + address[at:]
 	}

@@ -1,6 +1,7 @@
 package external
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/histories"
@@ -24,6 +25,15 @@ func TestHeldLockIsNoSilentNode(t *testing.T) {
 	} {
 		if got := w.answers(histories.Op{Type: c.outcome, F: c.f, Error: c.err}); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestMistakenAddressesShowNoPassword(t *testing.T) {
+	for _, list := range []string{"cache:6380,password=Sesame,ssl=True", "cache:6380,password=Se,Sesame", "app:Sesame,Sesame@db:5432", "app:Sesame=x@db:5432", "cache:6380;password=Sesame"} {
+		_, err := System(strings.Split(list, ","))
+		if err == nil || strings.Contains(err.Error(), "Sesame") {
+			t.Errorf("%s: got %v", list, err)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package child
 import (
 	"bytes"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 )
 
 // Limits of what an error quotes.
@@ -32,19 +32,16 @@ type Log struct {
 // heldMax is the number of bytes of an unfinished line that a Log keeps back.
 const heldMax = 1 << 20
 
-// inherited has the secrets of the environment that the process inherits.
-var inherited = sync.OnceValue(func() *secret.Set { return secret.New(secret.Sources{Variables: os.Environ()}) })
-
 // Write masks the inherited secrets at once, since no file of a run names them for a later reader. It never fails,
 // since the process would then die of a broken pipe.
 func (l *Log) Write(b []byte) (int, error) {
 	text := l.held + string(b)
 	end := len(text)
-	if inherited().Unfinished(text) > 0 { // the whole line waits, since a cut within it could split an earlier secret
+	if envsecret.Set().Unfinished(text) > 0 { // the whole line waits, since a cut within it could split an earlier secret
 		end = max(strings.LastIndexByte(text, '\n')+1, len(text)-heldMax)
 	}
 	l.held = text[end:]
-	l.pass([]byte(inherited().Text(text[:end])))
+	l.pass([]byte(envsecret.Set().Text(text[:end])))
 	return len(b), nil
 }
 
@@ -60,7 +57,7 @@ func (l *Log) pass(text []byte) {
 func (l *Log) Close() error {
 	l.once.Do(func() {
 		if l.held != "" {
-			l.pass([]byte(inherited().Beginning(l.held)))
+			l.pass([]byte(envsecret.Set().Beginning(l.held)))
 		}
 		if l.File == nil {
 			return
@@ -83,7 +80,7 @@ func (l *Log) Quote(request, stdout []byte) (details string) {
 	}
 	all := bytes.FieldsFunc(l.tail, func(r rune) bool { return r == '\n' || r == '\r' })
 	for _, line := range all[max(0, len(all)-tailLines):] {
-		details += "\n  stderr:  " + excerpt(line)
+		details += "\n  stderr:  " + excerpt([]byte(secret.MaskPositions(string(line))))
 	}
 	return details
 }

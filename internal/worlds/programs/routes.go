@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/data/misconduct"
 	"github.com/torture-harness/torture/internal/workloads/maelstrom"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -27,7 +28,7 @@ func (p *program) route(env *node.Env, line []byte) {
 	m, ok := parse(line)
 	switch {
 	case !ok:
-		p.fail(misconduct.Protocol, "wrote a line to stdout that is no message with src, dest and body: %.*q. Logs belong on stderr", quoteMax, line)
+		p.fail(misconduct.Protocol, "wrote a line to stdout that is no message with src, dest and body: %.*q. Logs belong on stderr", quoteMax, envsecret.Set().Log(string(line)))
 	case !p.isNode(m.src) && p.clients[m.src] == nil: // a node that forwards a request may keep its client as the sender
 		p.fail(misconduct.Protocol, "sent a message from %.40q, which is no node or client: %.*s", m.src, quoteMax, line)
 	case p.isNode(m.dest):

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/internal/data/upgrade"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -22,11 +23,12 @@ const secretsFolder = "/run/secrets/"
 // Secrets returns the secrets of s, of a command line of torture, and of the environment, which the user's
 // programs inherit. s may be nil.
 func Secrets(s *system.System, args []string) *secret.Set {
-	from := secret.Sources{Variables: os.Environ(), Own: args, Files: map[string]string{}}
+	from := envsecret.Sources()
+	from.Own, from.Files = args, map[string]string{}
 	if s == nil {
 		return secret.New(from)
 	}
-	from.Values, from.Public = slices.Concat(s.Secrets, inPasswordFiles(*s)), []string{s.Name}
+	from.Values, from.Public = slices.Concat(from.Values, s.Secrets, inPasswordFiles(*s)), []string{s.Name}
 	if u, ok := DatabaseOf(s); ok {
 		from.Values, from.Commands = append(from.Values, u.Passwords()...), []string{s.Database}
 	}
@@ -60,7 +62,7 @@ func configsOf(p system.Program) map[string]string {
 	for _, name := range shell.PathsIn(p.Command) {
 		if secret.IsConfig(name) {
 			file := pathFor(p, name)
-			configs[filepath.ToSlash(file)] = smallText(file)
+			configs[filepath.ToSlash(file)] = envsecret.SmallText(file)
 		}
 	}
 	return configs
@@ -70,7 +72,7 @@ func configsOf(p system.Program) map[string]string {
 func inPasswordFiles(s system.System) (contents []string) {
 	for _, p := range Programs(s) {
 		for _, name := range secret.FilesIn(p.Command) {
-			if content := smallText(pathFor(*p, name)); content != "" && utf8.ValidString(content) && !slices.Contains(s.Secrets, content) {
+			if content := envsecret.SmallText(pathFor(*p, name)); content != "" && utf8.ValidString(content) && !slices.Contains(s.Secrets, content) {
 				contents = append(contents, content)
 			}
 		}
@@ -88,15 +90,6 @@ func pathFor(p system.Program, name string) string {
 		return file
 	}
 	return filepath.Join(p.Dir, file)
-}
-
-// smallText returns the content of a regular file that is small enough to be searched for secrets, or else "".
-func smallText(file string) string {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > secret.ConfigMax {
-		return ""
-	}
-	content, _ := os.ReadFile(file) // the program cannot read it either
-	return string(content)
 }
 
 // containersOf returns the nodes, the jobs, the bystanders and the container of the clients.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/targetkind"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -31,7 +32,7 @@ func Save(dir store.Dir, s *system.System) error {
 	declared.Secrets = slices.Concat(s.Secrets, Inherited(*s, nil), inPasswordFiles(*s)) // these may be gone when the run is shared
 	if u, ok := DatabaseOf(s); ok && s.Nodes[0].Address != "" {                          // its password outlives the run, and no unmasked file has it
 		passwords := slices.Concat(u.Passwords(), Secrets(nil, nil).Values())
-		passfile := smallText(cmp.Or(u.Params.Get("passfile"), os.Getenv("PGPASSFILE"), os.ExpandEnv("$HOME/.pgpass")))
+		passfile := envsecret.SmallText(cmp.Or(u.Params.Get("passfile"), os.Getenv("PGPASSFILE"), os.ExpandEnv("$HOME/.pgpass")))
 		declared = withoutLogin(declared)
 		declared.Secrets = slices.DeleteFunc(declared.Secrets, func(value string) bool {
 			return strings.Contains(s.Database+passfile, value) || slices.ContainsFunc(passwords, func(p string) bool { return strings.Contains(value, p) })

@@ -38,7 +38,7 @@ func Copy(from, to store.Dir, node, name string, change func(line string) string
 	}
 	err = appendTo(to, node, name, text.String())
 	if arrivals.Len() > 0 {
-		err = errors.Join(err, appendTo(to, node, name+timesSuffix, arrivals.String()))
+		err = errors.Join(err, appendTo(to, node, name+TimesSuffix, arrivals.String()))
 	}
 	return err
 }

@@ -89,8 +89,12 @@ type log struct {
 	arrivals []arrival
 }
 
+// open opens the file. A log may have secrets, so only the owner may enter the folder of the nodes.
 func (l *log) open() (err error) {
 	l.file, err = l.all.dir.NodeFile(l.node, l.name)
+	if err == nil {
+		_ = os.Chmod(l.all.dir.NodePath("", ""), 0o700) // some file systems have no permissions
+	}
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/ansi"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 )
 
 // Limits of Tail.
@@ -16,7 +17,8 @@ const (
 	framesMax = 2   // successive lines of a stack trace
 )
 
-// Tail returns the last lines of a log in the node's folder, without colours and empty lines. It
+// Tail returns the last lines of a log in the node's folder, without colours, empty lines and the secrets that
+// secret.Set.Log finds by itself. It
 // shortens stack traces, which would otherwise displace the error before them. It returns nil if
 // the log is empty or cannot be read.
 func Tail(dir store.Dir, node, name string) (lines []string) {
@@ -33,6 +35,7 @@ func Tail(dir store.Dir, node, name string) (lines []string) {
 		if frames++; !inTrace(all[i:]) {
 			frames = 0
 		}
+		line = envsecret.Set().Log(line)
 		if len(line) > lineMax {
 			line = line[:lineMax] + "…"
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 )
 
-// timesSuffix, after the name of a log, names the file with the times of its lines. Each line of that file
+// TimesSuffix, after the name of a log, names the file with the times of its lines. Each line of that file
 // has an offset in the log, and the time of the run in nanoseconds at which the text from there on arrived.
-const timesSuffix = ".times"
+const TimesSuffix = ".times"
 
 // arrivalGrain is the time within which writes share one arrival.
 const arrivalGrain = 2 * time.Millisecond
@@ -61,7 +61,7 @@ func (all *Logs) SaveTimes(zero time.Time) error {
 			fmt.Fprintln(&text, a.offset, a.at.Sub(zero).Nanoseconds())
 		}
 		l.mu.Unlock()
-		name, err := filepath.Rel(string(all.dir), all.dir.NodePath(l.node, l.name+timesSuffix))
+		name, err := filepath.Rel(string(all.dir), all.dir.NodePath(l.node, l.name+TimesSuffix))
 		if err == nil && text.Len() > 0 {
 			err = all.dir.SaveFile(name, text.Bytes())
 		}
@@ -128,7 +128,7 @@ func around(dir store.Dir, node string, offsets []int64, times []histories.Time,
 
 // readTimes returns the arrivals of a log in the node's folder, up to the first line that is not one.
 func readTimes(dir store.Dir, node, name string) (offsets []int64, times []histories.Time) {
-	f, err := dir.OpenNode(node, name+timesSuffix)
+	f, err := dir.OpenNode(node, name+TimesSuffix)
 	if err != nil {
 		return nil, nil
 	}
