@@ -28,7 +28,8 @@ secrets of a compose file, the values of variables and options with names such a
 passwords of URLs. Share cannot find a secret that has an ordinary name, is encoded, or is data of an
 operation.
 
-The runs of targets in Go are copied whole, and nothing in them is masked, not even their own flags.
+The copy of a drill omits the commands of --fault and --heal, and their output. The copy of a run of a
+target in Go or of --bin has masked logs, but keeps its flags and its history, so it can be replayed.
 
 A run that cannot be read is left out. Share then names it, copies the others, and exits with 255.` + seeAlso("run-files"),
 		Example: examples(a.sample(), recordExample, "share demo upload", "check upload/*"),

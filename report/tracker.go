@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/judge/extent"
 	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/report/story"
@@ -16,7 +17,7 @@ import (
 const trackerCalls = 16
 
 // BugReport returns a text in Markdown about one defect, for the issue tracker of the system under test. It returns ""
-// unless in is an invalid run. A checked file is no run.
+// unless in is an invalid run. A checked file is no run. The text omits the commands of a drill.
 //
 // anomalies are those of the run that belong to the defect; nil stands for all. command starts the test anew without
 // the run's directory; if it is "", the run's manifest may have one. frequency has sentences on how often the defect
@@ -28,6 +29,10 @@ func BugReport(in Input, anomalies []checker.Anomaly, command string, frequency 
 	}
 	if result.Verdict != checker.Invalid || in.ofFile() || len(anomalies) == 0 {
 		return ""
+	}
+	in.Manifest, in.History = drill.OmitInManifest(in.Manifest), drill.OmitInHistory(in.History)
+	if in.Manifest.Drill != nil {
+		in.Command, command = drill.OmitInCommandLine(in.Command), drill.OmitInCommandLine(command)
 	}
 	h, a := in.History, asEvidence(in, anomalies)[0]
 	r := tracker.Report{

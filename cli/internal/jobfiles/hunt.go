@@ -27,6 +27,7 @@ func (j *Files) AddHunt(r hunts.Result) {
 	if !j.Enabled() {
 		return
 	}
+	r = r.WithoutDrillCommands()
 	j.job.Class, j.job.Counts, j.job.Why = r.Settings.Class, huntCounts(r), whyUnproven(r)
 	j.job.Output = fmt.Sprintf("from seed %d on, in %v\n%s", r.Settings.First, r.Elapsed.Round(time.Millisecond), r)
 	for _, name := range r.Settings.Guarantees {
@@ -120,12 +121,13 @@ func (j *Files) addFound(r hunts.Result) {
 			story = r.Shrunk
 			details += fmt.Sprintf("shrunk: %s\n", story.Run)
 		}
+		told := public(story.Input())
 		if o == r.Run {
-			j.job.Repeat = slices.Compact(append(j.job.Repeat, story.Repeat))
-			j.job.Story = report.Story(story.Input())
-			j.job.Output += "\n\nrepeat: " + again + "\n\n" + reportText(story.Input())
+			j.job.Repeat = slices.Compact(append(j.job.Repeat, told.Command))
+			j.job.Story = report.Story(told)
+			j.job.Output += "\n\nrepeat: " + again + "\n\n" + reportText(told)
 		}
-		j.addBroken(report.Cases(j.job.Class, o.Input(), ""), report.Cases(j.job.Class, story.Input(), ""), details)
+		j.addBroken(report.Cases(j.job.Class, public(o.Input()), ""), report.Cases(j.job.Class, told, ""), details)
 	}
 }
 

@@ -1,5 +1,6 @@
 // Package jobfiles writes the result of a command to the files of a CI system: JUnit XML and
-// a summary in Markdown. Its messages name the flags --junit and --summary.
+// a summary in Markdown. Its messages name the flags --junit and --summary. Both files omit the
+// commands of a drill and their output.
 package jobfiles
 
 import (
@@ -10,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/report"
 )
@@ -68,7 +70,7 @@ func (j *Files) Begin(c Command) error {
 func (j *Files) End(verdict checker.Verdict, failure error) error {
 	j.job.Took = time.Since(j.job.Began)
 	if failure != nil {
-		j.job.Failure = failure.Error()
+		j.job.Failure = drill.OmitInError(failure.Error())
 	} else if j.job.Verdict = verdict; verdict == checker.Unknown {
 		j.job.Why = cmp.Or(j.job.Why, "the command was interrupted")
 	}

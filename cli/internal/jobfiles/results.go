@@ -9,6 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
 )
@@ -23,7 +24,7 @@ func (j *Files) AddRun(o *conduct.Outcome) {
 	if j.command.Checks { // its command line does not name the target
 		j.job.Class = m.Target + "." + m.Workload
 	}
-	j.addHistory(o.Input(), o.Cut())
+	j.addHistory(public(o.Input()), o.Cut())
 	j.job.Advice = o.Advice
 	anew := ""
 	if n := len(j.job.Repeat); n > 1 && !j.command.Checks {
@@ -31,6 +32,15 @@ func (j *Files) AddRun(o *conduct.Outcome) {
 	}
 	j.addBugReport(o, anew)
 	j.job.Counts = append([][2]string{{"world", m.World}, {"seed", fmt.Sprint(m.Seed)}, {"faults", cmp.Or(strings.Join(m.Nemesis, ", "), "none")}}, j.job.Counts...)
+}
+
+// public returns in without the commands of a drill and their output. Each text of a run is made from its result.
+func public(in report.Input) report.Input {
+	in.Manifest, in.History = drill.OmitInManifest(in.Manifest), drill.OmitInHistory(in.History)
+	if in.Manifest.Drill != nil {
+		in.Command, in.Error = drill.OmitInCommandLine(in.Command), drill.OmitInError(in.Error)
+	}
+	return in
 }
 
 // addBugReport adds the text for a tracker to the summary, if the run o is invalid. The command anew
@@ -44,7 +54,7 @@ func (j *Files) addBugReport(o *conduct.Outcome, anew string) {
 // AddResult adds the result of check for a file.
 func (j *Files) AddResult(in report.Input) {
 	if j.Enabled() {
-		j.addHistory(in, "")
+		j.addHistory(public(in), "")
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/faults/drill"
+	"github.com/torture-harness/torture/internal/worlds/envsecret"
 )
 
 // The functions of this file mask JSON as text. So they keep all other members, which may be of an earlier format.
@@ -28,15 +30,21 @@ var (
 	recordedCommand = regexp.MustCompile(`"(?:command|repeat|error|why)": *` + jsonString)
 )
 
-// maskManifests masks the command line and the settings of each manifest in a JSON text.
-func maskManifests(text []byte, secrets *secret.Set) []byte {
-	text = argsMember.ReplaceAllFunc(text, func(member []byte) []byte {
+// changeArgs changes the command line of each manifest in a JSON text.
+func changeArgs(text []byte, change func([]string) []string) []byte {
+	return argsMember.ReplaceAllFunc(text, func(member []byte) []byte {
 		var args []string
-		if json.Unmarshal(argsMember.FindSubmatch(member)[1], &args) != nil || slices.Equal(args, secrets.Args(args)) {
+		err := json.Unmarshal(argsMember.FindSubmatch(member)[1], &args)
+		if err != nil || slices.Equal(args, change(args)) {
 			return member
 		}
-		return append([]byte(`"args": `), histories.Encode(secrets.Args(args))...)
+		return append([]byte(`"args": `), histories.Encode(change(args))...)
 	})
+}
+
+// maskManifests masks the command line and the settings of each manifest in a JSON text, and omits the commands of a drill.
+func maskManifests(text []byte, secrets *secret.Set) []byte {
+	text = changeArgs(omitInManifests(text), secrets.Args)
 	return settingsMember.ReplaceAllFunc(text, func(member []byte) []byte {
 		var settings map[string]string
 		if json.Unmarshal(settingsMember.FindSubmatch(member)[1], &settings) != nil || maps.Equal(settings, secrets.Variables(settings)) {
@@ -46,9 +54,18 @@ func maskManifests(text []byte, secrets *secret.Set) []byte {
 	})
 }
 
+// quotingMember matches the members of a result or a record that may quote the log of a node.
+var quotingMember = regexp.MustCompile(`"(?:why|text|sentence|error|log|steps|explanation)": *(?:` + jsonString + `|\[(?:` + jsonString + `|[\s,])*\])`)
+
+// maskQuotes masks the secrets that show by their position in those members. Earlier revisions have left them there.
+func maskQuotes(text []byte) []byte {
+	secrets := envsecret.Set()
+	return quotingMember.ReplaceAllFunc(text, func(member []byte) []byte { return secrets.Strings(member, secrets.Log) })
+}
+
 // maskRecord masks the record of a hunt.
 func maskRecord(record []byte, secrets *secret.Set) []byte {
-	return recordedCommand.ReplaceAllFunc(secrets.JSON(record), func(member []byte) []byte { return secrets.Strings(member, secrets.CommandLine) })
+	return recordedCommand.ReplaceAllFunc(maskQuotes(secrets.JSON(record)), func(member []byte) []byte { return secrets.Strings(member, secrets.CommandLine) })
 }
 
 // copyOps copies a history or a schedule line by line, so that the copy of an incomplete one is incomplete in the same way.
@@ -69,8 +86,14 @@ func copyOps(from io.Reader, to store.Dir, name string, secrets *secret.Set) err
 	return errors.Join(err, out.Flush(), file.Close())
 }
 
-// maskOp masks a line of a history or a schedule as secret.Set.Op does.
+// ofDrill is the process of the ops of a drill, as JSON.
+var ofDrill = histories.Encode(drill.Kind.Process())
+
+// maskOp masks a line of a history or a schedule as secret.Set.Op does, and omits the commands of a drill.
 func maskOp(line []byte, secrets *secret.Set) []byte {
+	if bytes.Contains(line, ofDrill) {
+		line = drill.OmitInValue(line)
+	}
 	masked := maskManifests(line, secrets)
 	if bytes.Equal(masked, line) && secrets.Text(string(line)) == string(line) {
 		return line

@@ -1,7 +1,7 @@
 // Package share copies stored runs and hunts without their secrets, so that a CI job can upload them.
 //
-// The copy of a run of torture's own nodes is complete. That of a real system lacks the files that only a replay
-// needs, and its logs are masked. Files that torture does not know are left out.
+// The logs of all nodes are masked. The copy of a run of torture's own nodes can be replayed. That of a real system
+// lacks the files that only a replay needs, and the commands of a drill. Files that torture does not know are left out.
 package share
 
 import (
@@ -19,9 +19,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/base/runfile"
 	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/data/trace"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/conduct"
@@ -164,7 +162,7 @@ func (c *copier) addRun(from, to store.Dir) error {
 		}
 		c.values, c.Outlined = append(c.values, secrets.Values()...), c.Outlined+1
 	default:
-		if err := copyOwnRun(from, to); err != nil {
+		if err := copyOwnRun(from, to, c.conductor.Limits); err != nil {
 			return err
 		}
 	}
@@ -173,24 +171,9 @@ func (c *copier) addRun(from, to store.Dir) error {
 	return nil
 }
 
-// ownFiles are the files in the directory of a run of torture's own nodes, besides drawings and the folders of nodes.
-var ownFiles = []string{
-	store.ManifestName, store.HistoryName, store.HistoryName + ".zst", store.ResultName, store.ScheduleName, store.TranscriptName,
-	store.LogName, trace.FileName, runfile.Goroutines,
-}
-
 // isPage reports whether a file in a run's directory is its report, or the drawing of a checker.
 func isPage(name string) bool {
 	return path.Dir(name) == "." && (path.Ext(name) == ".html" || path.Ext(name) == ".svg")
-}
-
-func copyOwnRun(from, to store.Dir) error {
-	return eachFile(from, func(name string) error {
-		if slices.Contains(ownFiles, name) || isPage(name) || strings.HasPrefix(name, "nodes/") {
-			return copyFile(from, to, name)
-		}
-		return nil
-	})
 }
 
 // addMinimal copies a minimal history that the command check has saved.
@@ -207,13 +190,13 @@ func (c *copier) addMinimal(name string, secrets *secret.Set) error {
 // an error. The other records are still copied.
 //
 // A hunt of an earlier revision may have secrets in these files. Its records are then masked. Its page is left out,
-// because the page repeats the records in forms that cannot be masked reliably.
+// because the page repeats the records in forms that cannot be masked reliably. The page of a hunt of drills is made anew.
 func (c *copier) addHunt(folder string, secrets *secret.Set) error {
 	var errs []error
-	hasSecret := false
+	var hunt recordTraits
 	for _, name := range c.records[folder] {
-		changed, err := c.addRecord(name, secrets)
-		errs, hasSecret = append(errs, err), hasSecret || changed
+		record, err := c.addRecord(name, secrets)
+		errs, hunt = append(errs, err), recordTraits{hunt.hasSecret || record.hasSecret, hunt.ofDrills || record.ofDrills}
 	}
 	if err := errors.Join(errs...); err != nil { // the page may have the secrets of an unread record
 		return err
@@ -225,23 +208,43 @@ func (c *copier) addHunt(folder string, secrets *secret.Set) error {
 	} else if err != nil {
 		return err
 	}
-	if hasSecret || secrets.Text(string(page)) != string(page) {
+	if hunt.ofDrills {
+		return c.writeHuntPage(folder)
+	}
+	if hunt.hasSecret || secrets.Text(string(page)) != string(page) {
 		c.warn("%s is left out, since its hunt has recorded a secret. The command merge prints the result of the masked records", c.from.Path(pageName))
 		return nil
+	}
+	if secret.MaskPositions(string(page)) != string(page) { // its bug reports may quote logs
+		return c.writeHuntPage(folder)
 	}
 	return c.to.SaveFile(pageName, page)
 }
 
-// addRecord copies a record in masked form, and reports whether masking has changed it.
-func (c *copier) addRecord(name string, secrets *secret.Set) (changed bool, err error) {
+// writeHuntPage makes the page of the hunt in a folder from the copied records and runs.
+func (c *copier) writeHuntPage(folder string) error {
+	r, err := hunts.Merge([]string{c.to.Path(folder)}, "torture", c.conductor.Limits)
+	if err != nil {
+		return err
+	}
+	return site.WriteHunt(c.to.Path(path.Join(folder, site.HuntPageName)), r, c.conductor.Limits)
+}
+
+// recordTraits are the reasons for which the page of a hunt cannot be copied.
+type recordTraits struct{ hasSecret, ofDrills bool }
+
+// addRecord copies a record in masked form.
+func (c *copier) addRecord(name string, secrets *secret.Set) (traits recordTraits, err error) {
 	record, err := readFile(c.from, name)
 	if err != nil {
-		return false, err
+		return traits, err
 	}
+	record, traits.ofDrills = omitInRecord(record)
 	masked := maskRecord(record, secrets)
+	traits.hasSecret = !bytes.Equal(masked, record)
 	if err := c.to.SaveFile(name, masked); err != nil {
-		return false, err
+		return traits, err
 	}
 	c.Hunts++
-	return !bytes.Equal(masked, record), nil
+	return traits, nil
 }

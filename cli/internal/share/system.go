@@ -55,7 +55,15 @@ func copySystemRun(c *conduct.Conductor, from, to store.Dir) (*secret.Set, error
 	if err := to.Save(realsystem.OutlineName, s.outline); err != nil {
 		return nil, err
 	}
-	return s.secrets, s.writePage(c.Limits)
+	explanation, err := writePage(to, c.Limits)
+	if err != nil || tr.Manifest.Drill == nil || explanation == nil {
+		return s.secrets, err
+	}
+	result, err := readFile(to, store.ResultName)
+	if err != nil {
+		return nil, err
+	}
+	return s.secrets, to.SaveFile(store.ResultName, withExplanation(result, explanation))
 }
 
 // secretsOf returns the secrets of a run. The declaration of an earlier revision does not list those of the settings.
@@ -69,21 +77,21 @@ func secretsOf(tr *run.Trial) *secret.Set {
 	return realsystem.Secrets(&declared, tr.Manifest.Args)
 }
 
-// writePage makes the report of a run with a verdict anew, from the masked files. The original has its events
-// in compressed form, where no search would find a secret.
-func (s *systemCopy) writePage(limits store.Limits) error {
-	if head, err := s.to.ReadResult(limits); err != nil || head.Verdict == "" {
-		return nil
+// writePage makes the report of a copied run with a verdict anew, from the masked files, and returns its explanation.
+// The original has its events in compressed form, where no search would find a secret.
+func writePage(copied store.Dir, limits store.Limits) (explanation []string, err error) {
+	if head, err := copied.ReadResult(limits); err != nil || head.Verdict == "" {
+		return nil, nil
 	}
-	o, err := hunts.OpenRun(string(s.to), "torture", limits)
+	o, err := hunts.OpenRun(string(copied), "torture", limits)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var page bytes.Buffer
 	if err := report.HTML(&page, o.Input()); err != nil {
-		return err
+		return nil, err
 	}
-	return s.to.SaveFile(store.ReportName, page.Bytes())
+	return report.Explanation(o.Input()), copied.SaveFile(store.ReportName, page.Bytes())
 }
 
 // add copies a file of the run in masked form, or leaves it out.
@@ -100,11 +108,21 @@ func (s *systemCopy) add(name string) error {
 	case base == store.ManifestName:
 		return s.rewrite(name, func(text []byte) []byte { return maskManifests(text, s.secrets) })
 	case base == store.ResultName, base == store.LogName:
-		return s.rewrite(name, func(text []byte) []byte { return s.secrets.JSON(maskManifests(text, s.secrets)) })
-	case isPage(name) && name != store.ReportName, runfile.IsProgramLog(name), name == runfile.Goroutines:
+		return s.rewrite(name, s.maskResult)
+	case runfile.IsProgramLog(name):
+		return s.rewrite(name, func(text []byte) []byte { return []byte(s.secrets.Log(string(text))) })
+	case isPage(name) && name != store.ReportName, name == runfile.Goroutines:
 		return s.rewrite(name, func(text []byte) []byte { return []byte(s.secrets.Text(string(text))) })
 	}
 	return nil
+}
+
+// maskResult masks the result of the run, or torture's log. Both may quote the logs of nodes.
+func (s *systemCopy) maskResult(text []byte) []byte {
+	if s.trial.Manifest.Drill != nil {
+		text = omitInResult(text)
+	}
+	return maskQuotes(s.secrets.JSON(maskManifests(text, s.secrets)))
 }
 
 // rewrite copies a file in masked form. It does not use SaveFile, which would make the log of a program private.
@@ -146,7 +164,7 @@ const hiddenLine = "[torture has left out a line with a secret]"
 func (s *systemCopy) addLog(node, name string) error {
 	i := slices.IndexFunc(s.outline.Nodes, func(n system.Node) bool { return n.Name == node })
 	if i < 0 || name != store.NodeLogName {
-		return runlog.Copy(s.from, s.to, node, name, s.secrets.Text)
+		return runlog.Copy(s.from, s.to, node, name, s.secrets.Log)
 	}
 	patterns, err := s.trial.LogPatterns(node)
 	if err != nil {
@@ -158,7 +176,7 @@ func (s *systemCopy) addLog(node, name string) error {
 	})
 	added := 0
 	return runlog.Copy(s.from, s.to, node, name, func(line string) string {
-		masked := s.secrets.Text(line)
+		masked := s.secrets.Log(line)
 		if masked == line && len(kept) == len(patterns) {
 			return line
 		}

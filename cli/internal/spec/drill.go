@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/worlds/child"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run"
@@ -35,7 +36,7 @@ func (s Spec) checkDrill() error {
 	}
 	for _, f := range commands {
 		if err := checkDrillCommand(s.Text(f.Name)); err != nil {
-			return s.Secrets().Error(fmt.Errorf("--%s: %w", f.Name, err))
+			return s.Secrets().Error(drill.Refusal("--"+f.Name, err))
 		}
 	}
 	return nil

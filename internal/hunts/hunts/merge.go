@@ -158,6 +158,8 @@ func (r *record) difference(model *record) string {
 		return fmt.Sprintf("is of another build of torture: %s instead of %s", r.Build, model.Build)
 	case r.Shard.Of != model.Shard.Of:
 		return fmt.Sprintf("is of a hunt with %s instead of %d", plural.Count(r.Shard.Of, "shard"), model.Shard.Of)
+	case a.Command != b.Command && (a.Drills || b.Drills): // a summary quotes the phrase
+		return "is of another hunt: the command lines in the records differ"
 	case a.Command != b.Command:
 		return fmt.Sprintf("is of another hunt: %q instead of %q", a.Command, b.Command)
 	case a.First != b.First || a.Seeds != b.Seeds:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/judge/symptom"
 	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -57,6 +58,9 @@ func (r Result) BugReport(g Group, program string, open func(run string) (*condu
 		}
 	}
 	find.Command, find.Frequency = g.Repeat, r.plainFrequency(g, g.Run)
+	if r.Settings.Drills {
+		find.Command = drill.OmitInCommandLine(find.Command)
+	}
 	return tracker.WithoutRun(find, r.Settings.Heading(g), g.Sentence)
 }
 
