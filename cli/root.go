@@ -38,6 +38,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/internal/hunts/kube/pod"
 	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/runs/external"
 	"github.com/torture-harness/torture/internal/worlds/pinned"
 	"github.com/torture-harness/torture/internal/worlds/relay"
 	"github.com/torture-harness/torture/run/conduct"
@@ -87,9 +88,9 @@ func Main(all ...targets.Target) {
 }
 
 // internalCommand reports whether args name a command that only torture itself starts:
-// a node, its agent, the relay of clients, an interim check, or a worker or a pod of a hunt.
+// a node, its agent, the relay of clients, an interim check, the guardian of a drill, or a worker or a pod of a hunt.
 func internalCommand(args []string) bool {
-	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command, interimcheck.Command}, args[0])
+	return len(args) > 0 && slices.Contains([]string{"node", "agent", relay.Command, "hunt-worker", pod.Command, interimcheck.Command, external.GuardianCommand}, args[0])
 }
 
 // asksForHelp reports whether args only ask for help, or for the completion of a command line.
@@ -194,7 +195,7 @@ Easily confused:
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "show long lists in full, and write a log to stderr")
-	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand(), newInterimCommand(a))
+	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand(), newInterimCommand(a), newGuardianCommand())
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root
 	}

@@ -19,6 +19,7 @@ type lifeline struct {
 const (
 	reportExit   = "exit"   // followed by the exit code
 	reportAdvice = "advice" // followed by the advice of Process.SetAdvice
+	reportHurry  = "hurry"  // the last report: the parent must not wait for the processes that outlast the child
 )
 
 // exit reports the exit code before the process ends. A process that ends without
@@ -26,6 +27,14 @@ const (
 func (l *lifeline) exit(code int) {
 	if l != nil {
 		l.once.Do(func() { fmt.Fprintln(l.file, reportExit, code) })
+	}
+}
+
+// hurry is like exit for a process whose user wants no further wait.
+func (l *lifeline) hurry(code int) {
+	if l != nil {
+		l.exit(code)
+		fmt.Fprintln(l.file, reportHurry)
 	}
 }
 

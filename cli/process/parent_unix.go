@@ -12,6 +12,9 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
+
+	"github.com/torture-harness/torture/internal/base/proc"
 )
 
 const (
@@ -44,39 +47,72 @@ func inherited() *lifeline {
 	if err := syscall.SetNonblock(lifelineFD, true); err != nil {
 		return nil
 	}
-	return &lifeline{file: os.NewFile(lifelineFD, "lifeline")}
+	line := &lifeline{file: os.NewFile(lifelineFD, "lifeline")}
+	proc.Attach(line.file)
+	return line
 }
 
 // parent starts the child, waits for its end and returns the exit code.
 func parent(fail func(error)) int {
 	signals := make(chan os.Signal, 8)
-	signal.Notify(signals, append(interrupts(), syscall.SIGQUIT)...) // SIGQUIT makes Go print all goroutines
+	signal.Notify(signals, append(interrupts(), syscall.SIGQUIT, syscall.SIGABRT)...) // these two make Go print all goroutines
 	child, line, err := startChild()
 	if err != nil {
 		fail(fmt.Errorf("cannot start a child process, which takes memory and 16 file descriptors: %w. Raise the limits that ulimit -a shows", err))
 		return ExitFailed
 	}
-	go func() {
-		for s := range signals {
-			_ = syscall.Kill(child, s.(syscall.Signal))
-		}
-	}()
-	code, advice := reports(line)
-	var status syscall.WaitStatus
-	for {
-		if _, err := syscall.Wait4(child, &status, 0, nil); !errors.Is(err, syscall.EINTR) {
-			break
-		}
+	said := make(chan testament, 1)
+	go func() { said <- settle(line) }()
+	status := waitFor(child, signals)
+	last := awaitTestament(said, signals)
+	if last.unexecuted != nil {
+		fail(fmt.Errorf("its clean-up has failed: %w", last.unexecuted))
 	}
 	switch {
-	case code >= 0:
-		return code
+	case last.code >= 0:
+		return last.code
 	case slices.Contains(interrupts(), os.Signal(status.Signal())): // before the child handled signals
 		fmt.Fprintln(os.Stderr, "interrupted")
 		return ExitInterrupted
 	}
-	fail(errors.New(strings.TrimSpace(crash(status) + "\n" + advice)))
+	fail(errors.New(strings.TrimSpace(crash(status) + "\n" + last.advice)))
 	return ExitFailed
+}
+
+// waitFor forwards the signals to the child until that has ended.
+func waitFor(child int, signals <-chan os.Signal) syscall.WaitStatus {
+	ended := make(chan syscall.WaitStatus)
+	go func() {
+		var status syscall.WaitStatus
+		for err := error(syscall.EINTR); errors.Is(err, syscall.EINTR); {
+			_, err = syscall.Wait4(child, &status, 0, nil)
+		}
+		ended <- status
+	}()
+	for {
+		select {
+		case s := <-signals:
+			_ = syscall.Kill(child, s.(syscall.Signal))
+		case status := <-ended:
+			return status
+		}
+	}
+}
+
+// awaitTestament returns the testament of a child that has ended. A new signal ends the wait, but not the processes
+// that outlast the child.
+func awaitTestament(said <-chan testament, signals <-chan os.Signal) testament {
+	for began := time.Now(); ; {
+		select {
+		case last := <-said:
+			return last
+		case <-signals:
+			if time.Since(began) >= sameInterrupt {
+				fmt.Fprintln(os.Stderr, "interrupted: torture exits at once, and its clean-up goes on")
+				return testament{code: ExitFailed}
+			}
+		}
+	}
 }
 
 // startChild starts this program again. It returns the parent's end of the child's
@@ -100,21 +136,36 @@ func startChild() (pid int, line *os.File, err error) {
 	return pid, os.NewFile(uintptr(ends[0]), "lifeline"), err
 }
 
-// reports reads the child's reports until the child ends. It returns the exit code,
-// or -1 if the child crashed, and the child's last advice.
-func reports(line *os.File) (code int, advice string) {
-	code = -1
-	for lines := bufio.NewScanner(line); lines.Scan(); {
-		switch kind, text, _ := strings.Cut(lines.Text(), " "); kind {
+// A testament is the sum of the reports on a lifeline.
+type testament struct {
+	code       int // -1 if the child has crashed
+	advice     string
+	unexecuted error // of the will
+}
+
+// settle reads the reports until the child and the processes that outlast it have ended, and then executes their will.
+// If the child is in a hurry, settle leaves the will to those processes.
+func settle(line *os.File) testament {
+	last, will := testament{code: -1}, ""
+	for lines := bufio.NewReader(line); ; {
+		report, err := lines.ReadString('\n')
+		if err != nil {
+			last.unexecuted = proc.ExecuteWill(will)
+			return last
+		}
+		switch kind, text, _ := strings.Cut(strings.TrimSuffix(report, "\n"), " "); kind {
 		case reportAdvice:
-			advice = text
+			last.advice = text
 		case reportExit:
 			if n, err := strconv.Atoi(text); err == nil {
-				code = n
+				last.code = n
 			}
+		case reportHurry:
+			return last
+		case proc.ReportWill:
+			will = text
 		}
 	}
-	return code, advice
 }
 
 // crash describes the end of a child that did not report its exit code.

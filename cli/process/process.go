@@ -8,7 +8,8 @@
 //
 // The child ends when it receives a signal, when its parent dies, and when nobody
 // reads its output any more. Commands that have something to clean up then get the
-// time to do so: see Process.NotifyContext.
+// time to do so: see Process.NotifyContext. Work that must be done even after a crash, such as the heal
+// of a drill, has a process of its own, for which the parent waits too: see proc.Outlast.
 //
 // This package is part of torture's implementation, and is not meant for users.
 package process
@@ -70,7 +71,7 @@ func interrupts() []os.Signal {
 // do calls work in this process, and returns the exit code.
 func do(work func(*Process) int, fail func(error), line *lifeline) int {
 	p := &Process{line: line, stderr: os.Stderr, fail: fail, exit: func(code int) {
-		line.exit(code)
+		line.hurry(code)
 		os.Exit(code)
 	}}
 	signals := make(chan os.Signal, 8)

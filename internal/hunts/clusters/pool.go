@@ -150,11 +150,11 @@ func (w worker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error)
 func (w worker) try(ctx context.Context, m store.Manifest) (hunt.Seed, *conduct.Outcome) {
 	seed := m.Seed
 	earlier, failedStart := len(w.storedRuns(seed)), ""
-	o, err := w.perform(ctx, seed)
+	o, err := w.perform(ctx, m)
 	if errors.As(err, new(proc.Failure)) && ctx.Err() == nil && w.neverBegan(seed, o, earlier) && w.mayRetry() {
 		failedStart, _, _ = strings.Cut(err.Error(), "\n")
 		w.say(fmt.Sprintf("seed %d gets a second try: %s", seed, failedStart))
-		o, err = w.perform(ctx, seed)
+		o, err = w.perform(ctx, m)
 	}
 	res := seedOf(seed, o)
 	isFind := w.counted(res) == checker.Invalid
@@ -361,9 +361,10 @@ func (p *Pool) complete(o *conduct.Outcome) error {
 // runLine precedes the directory of a failed run at the end of its error.
 const runLine = "\nrun: "
 
-// perform runs a seed in another process, since a run that hangs ends its process. If ctx ends, that
+// perform performs the run m in another process, since a run that hangs ends its process. If ctx ends, that
 // process removes its cluster. There may be an outcome beside an error.
-func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, error) {
+func (p *Pool) perform(ctx context.Context, m store.Manifest) (*conduct.Outcome, error) {
+	seed := m.Seed
 	// The hunt's time limit spares a run that awaits late data. It would abort exactly those runs that have lost some.
 	var awaiting atomic.Bool
 	limited, abort := context.WithCancel(context.WithoutCancel(ctx))
@@ -391,6 +392,9 @@ func (p *Pool) perform(ctx context.Context, seed uint64) (*conduct.Outcome, erro
 	// A run that the hunt has interrupted would take the terminal's signal as its second interrupt, and would
 	// exit without removing its cluster.
 	proc.OwnGroup(cmd)
+	if m.Drill != nil { // its heal must not depend on this process
+		proc.Outlast(cmd)
+	}
 	o, unread := new(conduct.Outcome), error(nil)
 	decoded, err := proc.Decode(cmd, o, p.receiver(seed, &awaiting)) // a run that cannot store its result still prints it
 	if !decoded {

@@ -153,7 +153,7 @@ func TestTimeLimitSparesARunThatAwaitsLateData(t *testing.T) {
 				_ = os.Remove(dir)
 			}
 		}()
-		o, err := p.perform(expired{limited}, 0)
+		o, err := p.perform(expired{limited}, store.Manifest{})
 		if finished := o != nil && o.Verdict == checker.Valid; finished == interrupted {
 			t.Errorf("interrupted: %t; the outcome is %+v, %v", interrupted, o, err)
 		}

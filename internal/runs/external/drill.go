@@ -45,7 +45,11 @@ func (c Commands) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run
 	if s.Say(fmt.Sprintf("drill: the command of --fault will run after %v of load", drill.Calm(m))); c.Heal != "" {
 		s.Say(fmt.Sprintf("drill: the command of --heal follows %v after its end, or at once if the run is interrupted", m.Interval))
 	}
-	return newDrilled(w, c, drill.CommandLimit(m), s), nil
+	d, err := newDrilled(w, c, drill.CommandLimit(m), s)
+	if err != nil {
+		return nil, errors.Join(err, w.clients.Close())
+	}
+	return d, nil
 }
 
 // drilled is a world whose fault and heal are commands of the user. It never takes a command from an op.
@@ -57,17 +61,23 @@ type drilled struct {
 	secrets  *secret.Set
 
 	mu       sync.Mutex // is held while a command runs, so that the heal never overtakes the fault
-	unhealed bool       // the command of the fault has started, and that of the heal has not
+	guardian *guardian  // nil without a heal: the fault's command then ends the fault itself, also after a crash of torture
 	errs     error      // of the commands
 
 	cured bool // the latest result of Wait was a successful cure
 }
 
-func newDrilled(w *world, c Commands, limit time.Duration, s run.Setting) *drilled {
-	d := &drilled{world: w, commands: c, limit: limit, setting: s, secrets: realsystem.SecretsOfCommands(c.Fault, c.Heal)}
+func newDrilled(w *world, c Commands, limit time.Duration, s run.Setting) (d *drilled, err error) {
+	d = &drilled{world: w, commands: c, limit: limit, setting: s, secrets: realsystem.SecretsOfCommands(c.Fault, c.Heal)}
+	if c.Heal != "" {
+		d.guardian, err = startGuardian()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot start the process that executes the commands of the drill: %w", err)
+	}
 	w.Calls = NewCalls(context.Background(), w.tr.Manifest.Clients+1, d.perform)
 	w.close = sync.OnceValue(d.end)
-	return d
+	return d, nil
 }
 
 // perform implements Perform. After a failed injection, the run ends with the cure, so that the history has both commands.
@@ -78,8 +88,8 @@ func (d *drilled) perform(ctx context.Context, op histories.Op) (histories.Op, e
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if op.F == histories.Inject {
-		exit, err := d.execute(ctx, "--fault", d.commands.Fault)
-		if d.unhealed = exit != nil; ctx.Err() == nil { // otherwise Close has ended the command
+		exit, err := d.inject()
+		if ctx.Err() == nil { // otherwise Close has ended the command
 			d.errs = err
 		}
 		return completed(op, exit, err), nil
@@ -105,26 +115,49 @@ func completed(op histories.Op, exit *child.Exit, err error) histories.Op {
 	return op
 }
 
+// inject runs the command of the fault, until Close at the latest. The caller must hold mu.
+func (d *drilled) inject() (*child.Exit, error) {
+	if d.ctx.Err() != nil {
+		return nil, d.ctx.Err()
+	}
+	d.announce("--fault", d.commands.Fault)
+	if d.guardian != nil {
+		d.guardian.assign(d.ctx, plan{Fault: []byte(d.commands.Fault), Heal: []byte(d.commands.Heal), Limit: d.limit})
+		exit, err := d.guardian.await()
+		return exit, d.conclude("--fault", exit, err)
+	}
+	exit, err := within(d.ctx, d.limit, d.commands.Fault, func(int) {})
+	if exit != nil && exit.Code < 0 {
+		d.setting.Say("drill: the command of --fault was killed, and there is no --heal, " + stillInForce)
+	}
+	return exit, d.conclude("--fault", exit, err)
+}
+
 // heal runs the command of the heal if the fault has begun, and at most once. No interrupt ends that command.
-// The caller must hold mu.
+// After Close has begun, the guardian tells the user of the heal. The caller must hold mu.
 func (d *drilled) heal() (*child.Exit, error) {
-	if !d.unhealed || d.commands.Heal == "" {
+	if d.guardian == nil || d.guardian.owed == nil {
 		return nil, nil
 	}
-	d.unhealed = false
-	exit, err := d.execute(context.Background(), "--heal", d.commands.Heal)
-	if d.errs = errors.Join(d.errs, err); err != nil { // an earlier error of the run would hide this one
-		d.setting.Say("drill: the command of --heal has failed, so the fault may still be in force. End it yourself")
+	if d.ctx.Err() == nil {
+		d.announce("--heal", d.commands.Heal)
+	}
+	exit, err := d.guardian.heal(d.ctx)
+	err = d.conclude("--heal", exit, err)
+	d.errs = errors.Join(d.errs, err)
+	guardianHasTold := d.ctx.Err() != nil && exit != nil
+	if err != nil && !guardianHasTold { // an earlier error of the run would hide this one
+		d.setting.Say("drill: the command of --heal has failed, " + stillInForce)
 	}
 	return exit, err
 }
 
-// execute runs the command of a flag. The exit is nil if it has not started.
-func (d *drilled) execute(ctx context.Context, flag, command string) (*child.Exit, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, d.limit, fmt.Errorf("it was killed after %v. If it needs longer, set --time-limit above that", d.limit))
-	defer cancel()
+func (d *drilled) announce(flag, command string) {
 	d.setting.Say(fmt.Sprintf("drill: running %s at %.1fs: %s", flag, d.Now().Duration().Seconds(), d.secrets.Command(command)))
-	exit, err := child.Once(ctx, command)
+}
+
+// conclude masks and logs the end of the command of a flag. It returns err with the end of the output. exit may be nil.
+func (d *drilled) conclude(flag string, exit *child.Exit, err error) error {
 	var lines []string
 	if exit != nil {
 		exit.Output = d.secrets.Text(exit.Output)
@@ -132,10 +165,9 @@ func (d *drilled) execute(ctx context.Context, flag, command string) (*child.Exi
 	}
 	d.setting.Log.Info("a command of the drill has ended", zap.String("flag", flag), zap.Any("exit", exit), zap.Error(err))
 	if err == nil {
-		return exit, nil
+		return nil
 	}
-	message := fmt.Sprintf("the command of %s did not succeed: %v", flag, err)
-	return exit, errors.New(strings.Join(append([]string{message}, lines[max(0, len(lines)-quotedLines):]...), "\n  output: "))
+	return drill.Failure(flag, err, lines[max(0, len(lines)-quotedLines):])
 }
 
 // Wait adds the record that no fault is in force, which starts the test of recovery.
@@ -156,6 +188,9 @@ func (d *drilled) end() error {
 	d.mu.Lock()
 	_, _ = d.heal() // errs has the error
 	errs := d.errs
+	if d.guardian != nil {
+		d.guardian.close()
+	}
 	d.mu.Unlock()
 	return errors.Join(errs, d.Calls.Close(), d.clients.Close())
 }

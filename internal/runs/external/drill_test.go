@@ -19,11 +19,22 @@ import (
 	"github.com/torture-harness/torture/run"
 )
 
+func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == GuardianCommand {
+		Guard()
+		return
+	}
+	m.Run()
+}
+
 // drilledIn returns a world without nodes, whose commands run in a temporary directory.
 func drilledIn(t *testing.T, c Commands, limit time.Duration) *drilled {
 	t.Chdir(t.TempDir())
 	w := &world{tr: &run.Trial{}, clients: clients.New(clients.Config{})}
-	d := newDrilled(w, c, limit, run.Setting{Log: zap.NewNop(), Say: func(string) {}})
+	d, err := newDrilled(w, c, limit, run.Setting{Log: zap.NewNop(), Say: func(string) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = d.Close() })
 	return d
 }

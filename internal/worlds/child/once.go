@@ -16,10 +16,11 @@ type Exit struct {
 
 // Once runs a shell command without input, and returns its exit, or nil if it has not started. If ctx ends first,
 // Once kills the command with its children, and returns the cause. An exit code other than 0 is an error too.
+// started gets the id of the command's process group, while the command runs.
 //
 // Unlike with Start, the command and its children may outlive torture, as a server that it restarts must. So their
 // output goes to a file, where a pipe would break. The terminal's signals do not reach them.
-func Once(ctx context.Context, command string) (*Exit, error) {
+func Once(ctx context.Context, command string, started func(group int)) (*Exit, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -38,6 +39,7 @@ func Once(ctx context.Context, command string) (*Exit, error) {
 		return nil, err
 	}
 	stop := context.AfterFunc(ctx, func() { _ = proc.KillGroup(cmd.Process) }) // it may just have ended
+	started(cmd.Process.Pid)
 	if err = cmd.Wait(); !stop() && err != nil {
 		err = context.Cause(ctx)
 	}
