@@ -3,7 +3,6 @@ package docker
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -19,10 +18,6 @@ import (
 
 // clockTimeout limits a request to a clock's agent.
 const clockTimeout = 10 * time.Second
-
-// plainRuntimes run a container's programs as processes of the engine's kernel. Under gVisor or in a
-// virtual machine, the PID namespace would hold the sandbox instead of the node.
-var plainRuntimes = []string{"", "runc", "crun", "youki", "oci", "nvidia", "io.containerd.runc.v2", "io.containerd.runtime.v1.linux"}
 
 // A clockAgent is an agent that shifts the time of day of a foreign node. It has a container of its own
 // in the node's PID namespace, so the node gains no privilege, and the agent sees no other process. The
@@ -125,7 +120,7 @@ func createClockAgent(ctx context.Context, cl *cluster.Cluster, name, id string)
 	if err != nil {
 		return nil, err
 	}
-	if runtime := c.HostConfig.Runtime; !slices.Contains(plainRuntimes, runtime) {
+	if runtime := c.HostConfig.Runtime; !engine.IsPlainRuntime(runtime) {
 		return nil, fmt.Errorf("the container has the runtime %s, which may hide its processes in a sandbox; runc and crun do not", runtime)
 	}
 	host := cluster.Confined()

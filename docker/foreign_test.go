@@ -118,7 +118,8 @@ func TestForeign(t *testing.T) {
 		t.Run(string(s), func(t *testing.T) {
 			cfg := cluster(t, func(n *system.Node) { n.Command = []string{"-defect", "no-sync"} })
 			if cfg.Sabotage = s; s == Powerless {
-				cfg.Foreign.Writeback = "" // else the cluster does not even start
+				// Otherwise the cluster does not even start.
+				cfg.Foreign.Writeback, cfg.Foreign.System.Egress = "", map[string][]string{"store": {"0.0.0.0/0"}}
 			}
 			d := start(t, cfg)
 			if op := d.do("n2", "add", 1); op.Type != histories.OK { // else a power loss has nothing to discard

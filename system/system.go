@@ -25,6 +25,9 @@ type System struct {
 	Bystanders []Node `json:"bystanders,omitempty"`
 	// Networks connect the containers. Without any, all containers share one.
 	Networks []Network `json:"networks,omitempty"`
+	// Egress has the addresses outside the run to which containers may connect, by their Role. All others are blocked.
+	// An address is a host name, an IPv4 address or a CIDR range, with an optional :PORT. docs/reference/compose.md has the details.
+	Egress map[string][]string `json:"egress,omitempty"`
 	// Client is the program that performs the operations. If it is nil, the target's own
 	// client does.
 	Client *Program `json:"client,omitempty"`

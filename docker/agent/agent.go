@@ -89,6 +89,7 @@ type agent struct {
 	disks    disks
 	traps    traps
 	tap      tap
+	fence    fence
 
 	corrupter corrupter
 	clocks    vdso.Keeper

@@ -27,6 +27,10 @@ func (a *agent) serveControl(ctx context.Context, hello Hello, text string) (_ s
 		resp.Clock, err = a.clocks.Serve(ctx, vdso.Request{Read: r.Clock.Read})
 	case r.Clock != nil: // the agent of a clock gets no Hello
 		resp.Clock, err = a.clocks.Serve(ctx, *r.Clock)
+	case r.Fence != nil: // nor does that of a job or a bystander
+		err = a.fence.raise(ctx, *r.Fence)
+	case r.Blocked:
+		resp.Blocked, err = a.fence.blocked()
 	case hello.Node == "":
 		err = errNoHello
 	case r.Gate != nil:

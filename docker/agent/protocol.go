@@ -9,7 +9,8 @@
 // in responses without an ID.
 //
 // The agent disturbs only messages between nodes, and traffic between clients and nodes:
-// see Rules. Its own input and output do not use that network.
+// see Rules. Its own input and output do not use that network. The agent also blocks
+// connections to addresses outside the run.
 //
 // This package is part of torture's implementation, and is not meant for users.
 package agent

@@ -401,6 +401,16 @@ func port(offset uint32, first, last uint16) []expr.Any {
 	}
 }
 
+// tcpFlags returns expressions that compare those flags of a TCP segment that mask selects with value.
+func tcpFlags(mask byte, op expr.CmpOp, value byte) []expr.Any {
+	const flagsOffset = 13
+	return []expr.Any{
+		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: flagsOffset, Len: 1},
+		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 1, Mask: []byte{mask}, Xor: []byte{0}},
+		&expr.Cmp{Op: op, Register: 1, Data: []byte{value}},
+	}
+}
+
 // chance returns expressions that match each packet with probability p. The kernel
 // compares bytes, so the random number is first brought into network byte order.
 func chance(p float64) []expr.Any {

@@ -22,12 +22,8 @@ func startWitness(h Hello) error {
 	if err != nil {
 		return err
 	}
-	const flagsOffset, push = 13, 0x08
-	pushes := []expr.Any{
-		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: flagsOffset, Len: 1},
-		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 1, Mask: []byte{push}, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{push}},
-	}
+	const push = 0x08
+	pushes := tcpFlags(push, expr.CmpOpEq, push)
 	out := s.out
 	s.add(out, loopbackOut(), verdict(expr.VerdictAccept))
 	for _, p := range []byte{unix.IPPROTO_TCP, unix.IPPROTO_UDP} {

@@ -61,11 +61,11 @@ func (h *clientHost) start(ctx context.Context) error {
 	return nil
 }
 
-// create creates the container. Its process is the relay, which ends with torture's connection.
+// create creates the container, and starts its sidecar. Its process is the relay, which ends with torture's connection.
 func (h *clientHost) create(ctx context.Context) (id string, err error) {
 	cl, in := h.cl, h.program.In
 	n := system.Node{
-		Name: "torture-client", Image: in.Image, Env: in.Env, WorkingDir: in.WorkingDir, User: in.User, Files: in.Files, Data: in.Data, Inherits: in.Inherits,
+		Name: "torture-client", Role: in.Role, Image: in.Image, Env: in.Env, WorkingDir: in.WorkingDir, User: in.User, Files: in.Files, Data: in.Data, Inherits: in.Inherits,
 		Shared: in.Shared, After: in.After,
 		Entrypoint: append(engine.Command(h.executable, relayDir), relay.Command),
 		Init:       true, // it reaps the children of killed programs
@@ -80,6 +80,13 @@ func (h *clientHost) create(ctx context.Context) (id string, err error) {
 	config.OpenStdin, config.StdinOnce, config.AttachStdin, config.AttachStdout, config.AttachStderr = true, true, true, true, true
 	config.Labels = cl.Labels(engine.RoleClient)
 	b, err := cl.planPlain(ctx, cl.Name(engine.RoleClient), n, container.LogConfig{Type: "none"})
+	if err != nil {
+		return "", err
+	}
+	beside, err := cl.createSidecar(ctx, cl.Name(engine.RoleAgent, engine.RoleClient), n, &b.host)
+	if err == nil {
+		err = beside.start(ctx)
+	}
 	if err != nil {
 		return "", err
 	}

@@ -36,6 +36,9 @@ const (
 func (cl *Cluster) Close() error {
 	cl.closing.Do(func() {
 		begun := time.Now()
+		for _, message := range cl.fences.report() {
+			cl.Config.Say(message)
+		}
 		cl.cancel()
 		cl.http.CloseIdleConnections() // frees file descriptors for the requests below
 		ctx, cancel := engine.WithTimeout(context.Background(), cl.Engine, closeTimeout+largeClusterTime(len(cl.Members)))

@@ -53,6 +53,7 @@ type Cluster struct {
 	supervisor  Supervisor
 	info        engine.Info
 	publisher   publisher
+	fences      fences
 	engineClock engineClock
 	agentDisks  int            // the diskfault.Version of the agents; set before the nodes start
 	clientHost  *clientHost    // nil: the clients run in this process, or beside it
@@ -105,6 +106,7 @@ func New(cfg Config, s Supervisor) (*Cluster, error) {
 	}
 	cl.Networks.cl, cl.Commands.cl, cl.publisher.cl, cl.Companions.cl, cl.Storage.cl = cl, cl, cl, cl, cl
 	cl.engineClock.cl = cl
+	cl.fences = fences{cl: cl, roles: map[*Link]string{}, blocked: map[string][]string{}}
 	var err error
 	if cl.Engine, err = engine.Connect(cl.watchEngineDials); err != nil {
 		return nil, err

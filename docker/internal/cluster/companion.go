@@ -39,7 +39,7 @@ func (e event) over() bool {
 	}
 }
 
-// A companion is a job or a bystander: a container beside the nodes, without an agent.
+// A companion is a job or a bystander: a container beside the nodes, which gets no faults.
 type companion struct {
 	cl   *Cluster
 	node system.Node
@@ -47,6 +47,7 @@ type companion struct {
 	id   string // of the container; set before started
 
 	blueprint blueprint // of the container
+	sidecar   *sidecar
 
 	started event
 	ready   event       // its probe has succeeded; a job is also ready at its end
@@ -132,6 +133,10 @@ func (c *companion) prepare(ctx context.Context) error {
 			if c.blueprint, err = cl.planPlain(ctx, name, n, engineLog); err != nil {
 				return err
 			}
+			c.sidecar, err = cl.createSidecar(ctx, cl.Name(engine.RoleAgent, engine.RoleCompanion, n.Name), n, &c.blueprint.host)
+			if err != nil {
+				return err
+			}
 			return c.create(ctx, name)
 		})
 	}
@@ -160,6 +165,10 @@ func (c *companion) runOnce(ctx context.Context) (code int, err error) {
 	defer probing.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	err = cl.Throttle.Do(func() error { return c.sidecar.start(ctx) })
+	if err != nil {
+		return 0, err
+	}
 	forget, logged, err := cl.followLog(ctx, c.id, c.node.Name, func() (io.WriteCloser, error) { return cl.nodeLogs.Open(c.node.Name, store.NodeLogName) })
 	if err != nil {
 		return 0, fmt.Errorf("follow its log: %w", err)
@@ -184,7 +193,7 @@ func (c *companion) runOnce(ctx context.Context) (code int, err error) {
 		case <-logged:
 		case <-time.After(logsTimeout):
 		}
-		return int(r.StatusCode), nil
+		return int(r.StatusCode), c.sidecar.stop(ctx)
 	case err := <-failed:
 		return 0, fmt.Errorf("monitor its process: %w", err)
 	}
@@ -217,7 +226,7 @@ func (c *companion) ask(ctx context.Context, p system.Probe) error {
 	if p.Exec != nil {
 		return c.cl.Commands.exec(ctx, c.id, p.Exec)
 	}
-	found, err := engine.InspectContainer(ctx, c.cl.Engine, c.id)
+	found, err := engine.InspectContainer(ctx, c.cl.Engine, c.sidecar.id)
 	if err != nil {
 		return err
 	}

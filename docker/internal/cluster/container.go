@@ -57,12 +57,14 @@ func (cl *Cluster) planPlain(ctx context.Context, name string, n system.Node, lo
 	return f.blueprint(), nil
 }
 
-// createPlain creates a container without an agent, which no fault can strike. It has the networks and names
-// of its node. name is the engine's name of the container. createPlain completes config.
+// createPlain creates a container that no fault can strike. The settings of b must be a result of createSidecar.
+// name is the engine's name of the container. createPlain completes config.
 func (cl *Cluster) createPlain(ctx context.Context, name string, b blueprint, config *container.Config) (id string, err error) {
 	n := b.node
-	config.Hostname = n.Names()[0]
-	created, err := cl.Networks.createConnected(ctx, name, config, &b.host, engine.Attachments(cl.System(), n), n.Names())
+	if cl.Podman { // Docker copies the sidecar's host name, and refuses another one
+		config.Hostname = n.Names()[0]
+	}
+	created, err := cl.CreateContainer(ctx, name, config, &b.host, nil)
 	if err != nil {
 		return "", fmt.Errorf("create: %w", err)
 	}

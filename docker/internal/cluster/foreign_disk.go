@@ -37,6 +37,10 @@ func (m *ForeignNode) equipAgent(ctx context.Context, host *container.HostConfig
 		return m.Errorf("%w", err)
 	}
 	engine.MoveNetworkSettings(&m.Settings, host)
+	err := m.cl.fences.pinNames(ctx, m.Node.Role, host)
+	if err != nil {
+		return m.Errorf("%w", err)
+	}
 	for i, v := range m.volumes() {
 		v.Target = path.Join(DisksDir, strconv.Itoa(i))
 		host.Mounts = append(host.Mounts, v)

@@ -15,21 +15,35 @@ import (
 	"github.com/torture-harness/torture/docker/internal/engine"
 )
 
-// startAgent creates and starts the agent's container. This container brings the volume
-// that node and agent share, and the network namespace that the node will join.
-func (m *Member) startAgent(ctx context.Context) error {
-	cl, t := m.cl, m.Guest.Traits()
-	host, exposed := Confined(), nat.PortSet{}
-	host.PortBindings = nat.PortMap{}
-	for _, number := range append([]uint16{t.port}, t.ports[:min(len(t.ports), publishedMax)]...) {
-		exposed[tcp(number)], host.PortBindings[tcp(number)] = struct{}{}, cl.publisher.portBindings()
-	}
+// agentSettings returns the settings that all agents with a network namespace have.
+func agentSettings() *container.HostConfig {
+	host := Confined()
 	// Only the harness needs the agent's output.
 	host.LogConfig = container.LogConfig{Type: "none"}
 	host.CapAdd = []string{"NET_ADMIN"}
 	// SELinux would deny the agent the kernel's packet filter, despite its capability, and
 	// files that the node created. Without SELinux, this option has no effect.
 	host.SecurityOpt = append(host.SecurityOpt, "label=disable")
+	return host
+}
+
+// agentConfig returns the process of such an agent.
+func (cl *Cluster) agentConfig(hostname string, env []string) *container.Config {
+	return &container.Config{
+		Image: cl.Image, Cmd: AgentCommand(), Env: env, Hostname: hostname, User: "0:0", Labels: cl.Labels(engine.RoleAgent),
+		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
+	}
+}
+
+// startAgent creates and starts the agent's container. This container brings the volume
+// that node and agent share, and the network namespace that the node will join.
+func (m *Member) startAgent(ctx context.Context) error {
+	cl, t := m.cl, m.Guest.Traits()
+	host, exposed := agentSettings(), nat.PortSet{}
+	host.PortBindings = nat.PortMap{}
+	for _, number := range append([]uint16{t.port}, t.ports[:min(len(t.ports), publishedMax)]...) {
+		exposed[tcp(number)], host.PortBindings[tcp(number)] = struct{}{}, cl.publisher.portBindings()
+	}
 	if err := m.Guest.equipAgent(ctx, host); err != nil {
 		return err
 	}
@@ -43,12 +57,9 @@ func (m *Member) startAgent(ctx context.Context) error {
 	if cl.Config.Sabotage == SabotageLiar {
 		env = append(env, agent.Sabotage+"="+agent.SabotageAck)
 	}
-	created, err := cl.Networks.createConnected(ctx, cl.Name(m.Name, engine.RoleAgent), &container.Config{
-		Image: cl.Image, Cmd: AgentCommand(), Env: env, Hostname: t.names[0], User: "0:0",
-		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
-		ExposedPorts: exposed,
-		Labels:       cl.Labels(engine.RoleAgent),
-	}, host, m.attachments(), t.names)
+	config := cl.agentConfig(t.names[0], env)
+	config.ExposedPorts = exposed
+	created, err := cl.Networks.createConnected(ctx, cl.Name(m.Name, engine.RoleAgent), config, host, m.attachments(), t.names)
 	if err != nil {
 		if strings.Contains(err.Error(), "/dev/fuse") { // Podman looks for devices before the start
 			err = VolatileError{err}

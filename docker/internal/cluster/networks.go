@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -48,8 +49,8 @@ func (ns *Networks) createAll(ctx context.Context) error {
 	return nil
 }
 
-// create creates a bridge network from which containers cannot reach other networks. On Docker,
-// masquerading is off, since an internal network could not publish ports. Podman ignores that option, so
+// create creates a bridge network. Besides the fences, its settings keep containers from other networks, unless the system
+// has Egress. On Docker, masquerading is off, since an internal network could not publish ports. Podman ignores that option, so
 // its network is internal. Rootless Podman still publishes ports, and the machine of rootful Podman
 // reaches the containers' own addresses.
 //
@@ -57,23 +58,49 @@ func (ns *Networks) createAll(ctx context.Context) error {
 func (ns *Networks) create(ctx context.Context, n system.Network) error {
 	ctx, cancel := Uncancelled(ctx)
 	defer cancel()
-	name := ns.name(n.Name)
+	name, routed := ns.name(n.Name), len(ns.cl.System().Egress) > 0
 	_, err := ns.cl.Engine.NetworkCreate(ctx, name, network.CreateOptions{
 		Driver:     "bridge",
-		Internal:   ns.cl.Podman,
+		Internal:   ns.cl.Podman && !routed,
 		EnableIPv6: new(false),
 		IPAM:       engine.Addressing(ns.cl.System(), n),
 		Labels:     engine.Labels(ns.cl.Config.RunID),
-		Options:    map[string]string{"com.docker.network.bridge.enable_ip_masquerade": "false"},
+		Options:    map[string]string{"com.docker.network.bridge.enable_ip_masquerade": strconv.FormatBool(routed)},
 	})
 	if ns.cl.noteUnconfirmed(name, err); err == nil {
-		return nil
+		return ns.enclose(ctx, name)
 	}
 	if conflict := ns.subnetConflict(ctx, n); conflict != nil {
 		ns.cl.Fail(conflict) // so that Start does not suspect the engine
 		return conflict
 	}
 	return fmt.Errorf("create docker network %s: %w. To list the networks that earlier runs left, run %s clean", name, err, ns.cl.Config.Program)
+}
+
+// enclose tells the fences the addresses of the engine's network with that name.
+func (ns *Networks) enclose(ctx context.Context, name string) error {
+	created, err := ns.cl.Engine.NetworkInspect(ctx, name, network.InspectOptions{})
+	if err != nil {
+		return fmt.Errorf("inspect docker network %s: %w", name, err)
+	}
+	interfaces, err := net.InterfaceAddrs()
+	if err != nil {
+		return fmt.Errorf("list the addresses of this machine: %w", err)
+	}
+	var own []netip.Addr
+	for _, i := range interfaces {
+		prefix, _ := netip.ParsePrefix(i.String()) // an invalid address is in no subnet
+		own = append(own, prefix.Addr())
+	}
+	for _, config := range created.IPAM.Config {
+		subnet, _ := netip.ParsePrefix(config.Subnet)
+		gateway, _ := netip.ParseAddr(config.Gateway)
+		if subnet.Addr().Is4() {
+			ns.cl.fences.addNetwork(subnet, gateway, own)
+			return nil
+		}
+	}
+	return fmt.Errorf("docker network %s has no IPv4 subnet", name)
 }
 
 // subnetConflict returns an error if one of the engine's networks has addresses of n's subnet.

@@ -26,6 +26,9 @@ func (cl *Cluster) Start(ctx context.Context, whenUp func(context.Context) error
 		} else if ctx.Err() == nil {
 			err = cl.adviseDoctor(err)
 		}
+		for _, message := range cl.fences.report() {
+			err = fmt.Errorf("%w\n%s", err, message)
+		}
 		if closed := cl.Close(); errors.As(closed, new(leftoverError)) {
 			cl.Log.Info("objects of the run may be left on the docker engine", zap.Error(closed))
 			err = leftoverError{err}
@@ -141,6 +144,10 @@ func (cl *Cluster) startNodes(ctx context.Context, whenUp func(context.Context) 
 	if err := parallel.Each(cl.Members, func(m *Member) error {
 		return cl.Throttle.Do(func() error { return m.startAgent(ctx) })
 	}); err != nil {
+		return err
+	}
+	err := parallel.Each(cl.Members, func(m *Member) error { return m.raiseFence(ctx) })
+	if err != nil {
 		return err
 	}
 	if err := cl.ChooseAddresses(ctx); err != nil {

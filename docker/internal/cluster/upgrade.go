@@ -126,7 +126,7 @@ func (cs *Companions) Migrate(ctx context.Context) (done []string, err error) {
 func (c *companion) runNext(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.limit())
 	defer cancel()
-	next := &companion{cl: c.cl, node: c.node, job: true, blueprint: c.blueprint, started: c.started, ready: c.ready}
+	next := &companion{cl: c.cl, node: c.node, job: true, blueprint: c.blueprint, sidecar: c.sidecar, started: c.started, ready: c.ready}
 	next.blueprint.node = upgrade.Next(c.blueprint.node)
 	if err := next.create(ctx, c.cl.Name(engine.RoleCompanion, c.node.Name, rollout.Kind)); err != nil {
 		return c.errorf("%w", err)

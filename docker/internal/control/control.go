@@ -3,10 +3,13 @@
 package control
 
 import (
+	"net/netip"
+
 	"github.com/torture-harness/torture/docker/internal/damage"
 	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/docker/internal/volatile"
+	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
@@ -29,6 +32,20 @@ type Request struct {
 	Connections *tcpfault.Request `json:"connections,omitempty"`
 	// Time reads the clocks of the agent's machine, for any kind of node.
 	Time bool `json:"time,omitempty"`
+	// Fence keeps the packets of the agent's network namespace within the run, for any kind of container. An agent gets it once.
+	Fence *Fence `json:"fence,omitempty"`
+	// Blocked lists the first destinations that the Fence has blocked.
+	Blocked bool `json:"blocked,omitempty"`
+}
+
+// A Fence says to which addresses a container may open connections. It may always answer those of others.
+type Fence struct {
+	Subnets []netip.Prefix `json:"subnets"` // of the run's networks
+	Host    []netip.Addr   `json:"host"`    // addresses within Subnets that belong to the host, and are blocked
+	// Open are exceptions, which outweigh Host. The agent's /etc/hosts must have their names. egress.Host includes Host.
+	Open []egress.Address `json:"open,omitempty"`
+	// Locked keeps the container from changing the rules, although it has NET_ADMIN.
+	Locked bool `json:"locked,omitempty"`
 }
 
 // A Response has the result of a Request, in the field of the same name.
@@ -38,6 +55,7 @@ type Response struct {
 	Corrupt damage.Response       `json:"corrupt,omitzero"`
 	Clock   []vdso.Reading        `json:"clock,omitempty"`
 	Time    runclock.Reading      `json:"time,omitzero"`
+	Blocked []netip.AddrPort      `json:"blocked,omitempty"`
 
 	Connections tcpfault.Response `json:"connections,omitzero"`
 	// DiskVersion comes with Time, and is the agent's diskfault.Version. Agents of version 1 leave it out.

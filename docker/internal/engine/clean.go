@@ -240,7 +240,7 @@ func remove(ctx context.Context, cli *client.Client, run string, really bool) (r
 }
 
 // removalOrder returns the containers in groups, each of which can be removed at once. Podman removes no
-// container while another one uses its namespaces. So the clocks' agents come first, and then the nodes.
+// container while another one uses its namespaces. So the clocks' agents come first, and then the containers with an agent.
 // The others follow one at a time: if several leave the network at once, some engines miscount its endpoints.
 func removalOrder(containers []container.Summary) [][]container.Summary {
 	var clocks, nodes, others []container.Summary
@@ -248,7 +248,7 @@ func removalOrder(containers []container.Summary) [][]container.Summary {
 		switch c.Labels[LabelRole] {
 		case RoleClock:
 			clocks = append(clocks, c)
-		case RoleNode:
+		case RoleNode, RoleCompanion, RoleClient:
 			nodes = append(nodes, c)
 		default:
 			others = append(others, c)

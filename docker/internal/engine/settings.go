@@ -85,3 +85,9 @@ func AdministersNetwork(host container.HostConfig) bool {
 		return name == "NET_ADMIN" || name == "ALL"
 	})
 }
+
+// IsPlainRuntime reports whether a runtime runs a container's programs as processes of the engine's kernel. Under gVisor or
+// in a virtual machine, the PID namespace holds a sandbox instead, and packets bypass the firewall of the network namespace.
+func IsPlainRuntime(runtime string) bool {
+	return slices.Contains([]string{"", "runc", "crun", "youki", "oci", "nvidia", "io.containerd.runc.v2", "io.containerd.runtime.v1.linux"}, runtime)
+}

@@ -2,7 +2,8 @@
 
 // Command testinspector is a node for tests, which tells over HTTP what it sees inside its container.
 //
-//	testinspector PORT…     a node that listens at these ports
+//	testinspector PORT…     a node that listens at these ports, and echoes UDP packets there
+//	testinspector ACTION?ARGUMENT… [PORT…]    prints the results of these actions first, and ends if it has no port
 //	testinspector health    a health check, which leaves the file /data/checked
 package main
 
@@ -16,6 +17,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -29,19 +31,64 @@ func main() {
 		}
 		return
 	}
-	for _, port := range os.Args[1:] {
+	args := os.Args[1:]
+	for ; len(args) > 0 && strings.Contains(args[0], "?"); args = args[1:] {
+		action, argument, _ := strings.Cut(args[0], "?")
+		fmt.Println(args[0], answer(action, argument))
+		if len(args) == 1 {
+			return
+		}
+	}
+	for _, port := range args {
+		go func() { log.Fatal(echo(port)) }()
 		go func() { log.Fatal(http.ListenAndServe(":"+port, http.HandlerFunc(serve))) }()
 	}
 	time.Sleep(time.Hour)
 }
 
-// serve answers /ACTION?ARGUMENT with the action's result, or with its error.
-func serve(w http.ResponseWriter, r *http.Request) {
-	result, err := perform(r.URL.Path[1:], r.URL.RawQuery)
+// echo returns each UDP packet to its sender.
+func echo(port string) error {
+	conn, err := net.ListenPacket("udp", ":"+port)
 	if err != nil {
-		result = "error: " + err.Error()
+		return err
 	}
-	fmt.Fprint(w, result)
+	for packet := make([]byte, 64); ; {
+		n, from, err := conn.ReadFrom(packet)
+		if err != nil {
+			return err
+		}
+		_, _ = conn.WriteTo(packet[:n], from)
+	}
+}
+
+// serve answers /ACTION?ARGUMENT.
+func serve(w http.ResponseWriter, r *http.Request) {
+	fmt.Fprint(w, answer(r.URL.Path[1:], r.URL.RawQuery))
+}
+
+// answer returns the action's result, or its error.
+func answer(action, argument string) string {
+	result, err := perform(action, argument)
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	return result
+}
+
+// send sends a UDP packet, and waits for an answer.
+func send(address string) error {
+	conn, err := net.Dial("udp", address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	_, err = conn.Write([]byte("?"))
+	if err != nil {
+		return err
+	}
+	_ = conn.SetDeadline(time.Now().Add(5 * time.Second))
+	_, err = conn.Read(make([]byte, 1))
+	return err
 }
 
 func perform(action, argument string) (string, error) {
@@ -64,6 +111,8 @@ func perform(action, argument string) (string, error) {
 			return "", err
 		}
 		return "connected to " + conn.RemoteAddr().String(), conn.Close()
+	case "send":
+		return "echoed", send(argument)
 	case "flush":
 		conn := new(nftables.Conn)
 		conn.FlushRuleset()

@@ -23,7 +23,7 @@ func Outline(s system.System, secrets *secret.Set) (outline system.System, err e
 		return outline, err
 	}
 	outline = withoutLogin(outline)
-	outline.Secrets = nil
+	outline.Secrets, outline.Egress = nil, nil
 	for _, p := range Programs(outline) {
 		p.Command = secrets.Command(p.Command)
 		if p.In != nil {

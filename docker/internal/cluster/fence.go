@@ -1,0 +1,196 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/docker/docker/api/types/container"
+	"go.uber.org/zap"
+
+	"github.com/torture-harness/torture/docker/internal/control"
+	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/parallel"
+	"github.com/torture-harness/torture/internal/data/egress"
+)
+
+// fences keep the containers from the host and from other machines. A fence consists of firewall rules in a container's
+// network namespace. The agent that owns the namespace raises it before the container first starts.
+type fences struct {
+	cl *Cluster
+	// Networks.createAll sets these.
+	subnets []netip.Prefix
+	host    []netip.Addr // the addresses of the engine's machine within subnets
+
+	mu      sync.Mutex
+	roles   map[*Link]string    // of the containers behind the agents that run
+	blocked map[string][]string // destinations, by role
+}
+
+// openTo returns the addresses outside the run that the containers with a role may reach.
+func (fs *fences) openTo(role string) (open []egress.Address, err error) {
+	for _, text := range fs.cl.System().Egress[role] {
+		a, err := egress.Parse(text)
+		if err != nil {
+			return nil, fmt.Errorf("%s is %q: want %w", egress.AllowKey, text, err)
+		}
+		open = append(open, a)
+	}
+	return open, nil
+}
+
+// pinNames adds each open name of a role to the /etc/hosts of an agent, unless that has the name. The fence blocks
+// DNS servers, and a name must keep the addresses that the fence lets pass.
+func (fs *fences) pinNames(ctx context.Context, role string, agent *container.HostConfig) error {
+	open, err := fs.openTo(role)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(open, func(a egress.Address) bool { return egress.NamesHost(a.Name) }) {
+		open = append(open, egress.Address{Name: egress.HostName})
+	}
+	for _, a := range open {
+		hasName := func(entry string) bool { return strings.HasPrefix(strings.ToLower(entry), a.Name+":") }
+		if a.Name == "" || slices.ContainsFunc(agent.ExtraHosts, hasName) {
+			continue
+		}
+		targets, err := lookUp(ctx, a.Name)
+		if err != nil {
+			return fmt.Errorf("%s: %w", egress.AllowKey, err)
+		}
+		for _, target := range targets {
+			agent.ExtraHosts = append(agent.ExtraHosts, a.Name+":"+target)
+		}
+	}
+	return nil
+}
+
+// lookUp returns the addresses of a name as extra_hosts spells them.
+func lookUp(ctx context.Context, name string) (targets []string, err error) {
+	if egress.NamesHost(name) {
+		return []string{egress.Host}, nil
+	}
+	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip4", name)
+	if err != nil {
+		return nil, fmt.Errorf("%w. Check the name, or give it an address in extra_hosts", err)
+	}
+	for _, addr := range found {
+		if addr.IsLoopback() { // the name is one of this machine
+			return []string{egress.Host}, nil
+		}
+		targets = append(targets, addr.Unmap().String())
+	}
+	return targets, nil
+}
+
+// raise makes the agent at l raise its fence, for a container with this role and these settings. After an error, the
+// container must not start.
+func (fs *fences) raise(ctx context.Context, l *Link, role string, settings container.HostConfig) error {
+	open, err := fs.openTo(role)
+	if err != nil || slices.ContainsFunc(open, egress.Address.IsEverywhere) {
+		return err
+	}
+	f := control.Fence{Subnets: fs.subnets, Host: fs.host, Open: open, Locked: engine.AdministersNetwork(settings)}
+	if fs.cl.Podman { // its server for the containers' names listens at the gateway
+		const dnsPort = 53
+		for _, addr := range fs.host {
+			f.Open = append(f.Open, egress.Address{Range: netip.PrefixFrom(addr, addr.BitLen()), Port: dnsPort})
+		}
+	}
+	ctx, cancel := engine.WithTimeout(ctx, fs.cl.Engine, engine.Timeout)
+	defer cancel()
+	if engine.IsPlainRuntime(settings.Runtime) {
+		_, err = l.Control(ctx, control.Request{Fence: &f})
+	} else {
+		err = fmt.Errorf("the runtime %s may send packets past the kernel's firewall", settings.Runtime)
+	}
+	if err != nil {
+		return fmt.Errorf("torture cannot keep the container from the host and other machines: %w. To run it all the same, give its service this setting in a compose file: x-torture: {%s}",
+			err, egress.Setting(egress.AllowKey, []string{egress.Everywhere}))
+	}
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.roles[l] = role
+	return nil
+}
+
+// raiseFence raises the fence of a node. torture's own nodes do their I/O through package node, which reaches only
+// peers. So they may run on an engine without a packet filter.
+func (m *Member) raiseFence(ctx context.Context) error {
+	f, foreign := m.Guest.(*ForeignNode)
+	role, settings := m.Name, container.HostConfig{}
+	if foreign {
+		role, settings = f.Node.Role, f.Settings
+	}
+	err := m.cl.fences.raise(ctx, m.Link, role, settings)
+	if err != nil && foreign {
+		return m.Errorf("%w", err)
+	} else if err != nil {
+		m.cl.Log.Warn("a node has no firewall", zap.String("node", m.Name), zap.Error(err))
+	}
+	return nil
+}
+
+// retire notes what the fence of the agent at l has blocked, and forgets that agent.
+func (fs *fences) retire(l *Link) {
+	ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
+	defer cancel()
+	answer, _ := l.Control(ctx, control.Request{Blocked: true}) // the result only adds advice
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	role, known := fs.roles[l]
+	if !known {
+		return
+	}
+	delete(fs.roles, l)
+	for _, to := range answer.Blocked {
+		address := to.String()
+		if slices.Contains(fs.host, to.Addr()) { // a gateway's address may differ in the next run
+			address = fmt.Sprintf("%s:%d", egress.Host, to.Port())
+		}
+		fs.blocked[role] = slices.Compact(slices.Sorted(slices.Values(append(fs.blocked[role], address))))
+	}
+}
+
+// report returns a message for each role with blocked packets since the last call. It is for the end of a run.
+func (fs *fences) report() (messages []string) {
+	fs.mu.Lock()
+	links := slices.Collect(maps.Keys(fs.roles))
+	fs.mu.Unlock()
+	_ = parallel.Each(links, func(l *Link) error {
+		fs.retire(l)
+		return nil
+	})
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	for _, role := range slices.Sorted(maps.Keys(fs.blocked)) {
+		addresses := fs.blocked[role]
+		setting := egress.Setting(egress.AllowKey, slices.Concat(fs.cl.System().Egress[role], addresses))
+		messages = append(messages, fmt.Sprintf("torture blocked connections from %s to %s, outside the run. If the test may change data there, give that service this setting in a compose file: x-torture: {%s}",
+			role, strings.Join(addresses, ", "), setting))
+	}
+	clear(fs.blocked)
+	return messages
+}
+
+// addNetwork adds a subnet of the run. gateway may be invalid, and own are the addresses of torture's machine.
+func (fs *fences) addNetwork(subnet netip.Prefix, gateway netip.Addr, own []netip.Addr) {
+	if !gateway.IsValid() {
+		gateway = subnet.Masked().Addr().Next()
+	}
+	fs.subnets = append(fs.subnets, subnet)
+	if !slices.Contains(own, gateway) { // the engine runs on another machine
+		own = []netip.Addr{gateway}
+	}
+	// A declared subnet may overlap with another network of the host, which answers for all its addresses on each bridge.
+	for _, addr := range own {
+		if subnet.Contains(addr) {
+			fs.host = append(fs.host, addr)
+		}
+	}
+}
