@@ -103,7 +103,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 		p.System = r.system(services)
 		r.completeClient(&p.System, services)
 		p.System.Secrets = r.allSecrets()
-		r.noteOutside(p.System, services)
+		p.System.Egress = r.egress(p.System, services)
 		p.Settings, p.Given = r.declaredSettings()
 		p.Summary, p.Advice = r.summary(p.System, services)
 		ofFlags = errors.Join(r.checkProfiles(), settings.Check(p.System.Nodes, r.serviceNames(services)))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 )
@@ -60,7 +61,7 @@ func (r *reader) extend(s *service, n *system.Node) {
 	if all.value == nil {
 		return
 	}
-	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "shared", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin", "answers-within", "upgrade") {
+	for key, v := range all.members("port", "alive", "ready", "leader", "replica", "data", "shared", "clients", "treat", "boot", "fatal-log", "events", "survives", "writebacks", "settings", "recipe", "members", "admin", "answers-within", "upgrade", egress.AllowKey, egress.DenyKey) {
 		switch key {
 		case "port":
 			if !s.statesNoPort() {
@@ -105,6 +106,10 @@ func (r *reader) extend(s *service, n *system.Node) {
 			n.AnswersWithin = v.duration()
 		case "boot":
 			n.Boot = v.duration()
+		case egress.AllowKey:
+			s.allowed = v.addresses()
+		case egress.DenyKey:
+			s.denied = v.addresses()
 		case "recipe":
 			n.Image.Recipe = v.recipe()
 		}

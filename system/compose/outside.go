@@ -4,181 +4,96 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/outside"
 	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 )
 
-// This file finds the addresses that lead out of the run. The networks of a run do not keep containers from the host, where
-// a developer's own database may listen. torture only warns, since a file may need a mock there.
-
-var (
-	// dotted matches a name with dots or an IPv4 address, and its port.
-	dotted = regexp.MustCompile(`([\w-]+(?:\.[\w-]+)+)(:\d{1,5}\b)?`)
-	// hostAlias matches the names that engines and their virtual machines give to the host.
-	hostAlias = regexp.MustCompile(`^(?:host-gateway|(?:host|gateway|vm)\.(?:docker|containers|lima|orb|rancher-desktop|minikube|k3d)\.internal|docker\.for\.(?:mac|win)\.(?:localhost|host\.internal))$`)
-	// bridgeAddress matches the host's address on the default networks of Docker, Docker Desktop, Podman and user-mode networking.
-	bridgeAddress = regexp.MustCompile(`^(?:172\.(?:1[7-9]|2\d|3[01])\.0\.1|192\.168\.65\.(?:1|2|254)|10\.88\.0\.1|10\.0\.2\.2)$`)
-	// domainName matches a name that ends as those of the DNS do.
-	domainName = regexp.MustCompile(`\.[a-z]{2,}$`)
-	// beforeHost matches the text before the host of a URL or a login, and before the value of a setting such as DB_HOST or -h.
-	beforeHost = regexp.MustCompile(`(?i)(?:://|:[^\s/]*@|://[^\s/]*@|(?:host(?:name)?s?|servers?|addr(?:ess)?|endpoints?|brokers?|(?:^|\s)-h)[= ]['"]?(?:[\w.:-]+,)*)$`)
-	// restOfLogin matches the text between the name of a user and the host.
-	restOfLogin = regexp.MustCompile(`^(?::[^\s/@,]*)?@`)
-	// ownAddress matches the variables with a service's own public address, with the clients that it admits, or with a version.
-	ownAddress = regexp.MustCompile(`(?i)allow|cors|origin|public|virtual|letsencrypt|trusted|no_proxy|(?:^|_)version$`)
-	// ofStore matches the variables that have the address of a store all the same, as ORIGIN_DB_URL or a URL with a login does.
-	ofStore = regexp.MustCompile(`(?i)^(?:\w*_)?(?:db|database)[_=]|://[^\s/]*@`)
-)
-
-// outsideMax is the number of addresses of the host, and of other machines, that get a note each.
+// outsideMax is the number of addresses outside the run that the error about one service lists.
 const outsideMax = 10
 
-// A side is the place to which an address leads.
-type side int
-
-const (
-	inRun side = iota
-	onHost
-	elsewhere
-)
-
-// A passage is a text of a service that may have addresses.
-type passage struct {
-	at        *entry
-	where     string // the key, the variable or the file that has it
-	text      string
-	masked    func() string // returns text without its secrets
-	onlyAlias bool          // only the names of the host count
-}
-
-// A pointer is the first mention of an address outside the run, with all services that have the address.
+// A pointer is the mention of an address outside the run.
 type pointer struct {
-	passage
-	address  string
-	side     side
-	services []string
+	at      *entry
+	where   string // the key, the variable or the file that has it
+	address string
 }
 
-// surroundings tell the addresses of a run from other ones.
-type surroundings struct {
-	names    map[string]bool // in lower case
-	subnets  []netip.Prefix
-	gateways []netip.Addr
-}
-
-func surroundingsOf(all system.System) surroundings {
-	u := surroundings{names: map[string]bool{}}
-	for _, n := range slices.Concat(all.Nodes, all.Jobs, all.Bystanders) {
-		for _, name := range n.Names() {
-			u.names[strings.ToLower(name)] = true
-		}
-	}
-	for _, n := range all.Networks {
-		if subnet, err := netip.ParsePrefix(n.Subnet); err == nil {
-			gateway, _ := netip.ParseAddr(n.Gateway)
-			u.subnets, u.gateways = append(u.subnets, subnet), append(u.gateways, cmp.Or(gateway, subnet.Addr().Next()))
-		}
-	}
-	return u
-}
-
-// sideOf returns the place of a host in lower case. isAddress is true if its context shows it to be one. Otherwise
-// it may be a version or the name of a file.
-func (u surroundings) sideOf(host string, isAddress bool) side {
-	ip, err := netip.ParseAddr(host)
-	switch {
-	case u.names[host]:
-		return inRun
-	case hostAlias.MatchString(host), err == nil && slices.Contains(u.gateways, ip):
-		return onHost
-	case err != nil:
-		isLoopback := strings.HasSuffix(host, ".localhost") || host == "localhost.localdomain"
-		if isAddress && domainName.MatchString(host) && !isLoopback {
-			return elsewhere
-		}
-	case slices.ContainsFunc(u.subnets, func(subnet netip.Prefix) bool { return subnet.Contains(ip) }):
-	case bridgeAddress.MatchString(host):
-		return onHost
-	case ip.IsPrivate(), isAddress && (ip.IsGlobalUnicast() || ip.IsLinkLocalUnicast()):
-		return elsewhere
-	}
-	return inRun
-}
-
-// pointersIn returns the addresses outside the run that s has in p.
-func (u surroundings) pointersIn(s *service, p passage) (all []pointer) {
-	const contextMax = 200
-	text := p.text
-	for _, at := range dotted.FindAllStringSubmatchIndex(text, -1) {
-		host, hasPort := strings.ToLower(text[at[2]:at[3]]), at[4] >= 0
-		isKey := strings.HasPrefix(text[at[1]:], "=") // as in kafka.server=INFO,state.change.logger=INFO
-		inAddress := hasPort || !isKey && beforeHost.MatchString(text[max(0, at[0]-contextMax):at[0]])
-		side := u.sideOf(host, inAddress)
-		if mapped := s.ExtraHosts[host]; len(mapped) > 0 {
-			side = u.sideOf(mapped[0], true)
-		}
-		isRange := !inAddress && strings.HasPrefix(text[at[1]:], "/")
-		isUser := restOfLogin.MatchString(text[at[1]:min(len(text), at[1]+contextMax)])
-		if side != inRun && !isRange && !isUser && (!p.onlyAlias || hostAlias.MatchString(host)) {
-			all = append(all, pointer{passage: p, address: text[at[0]:at[1]], side: side})
-		}
-	}
-	return all
-}
-
-// pointersOf returns the addresses outside the run that s has. None is a part of a secret, except for the well-known names of the host.
-func (u surroundings) pointersOf(s *service, secrets func() *secret.Set) (all []pointer) {
-	for _, name := range slices.Sorted(maps.Keys(s.ExtraHosts)) {
-		for _, address := range s.ExtraHosts[name] {
-			if side := u.sideOf(address, true); side != inRun {
-				all = append(all, pointer{passage: passage{at: s.at("extra_hosts"), where: "extra_hosts, as " + name}, address: address, side: side})
-			}
-		}
-	}
-	for _, p := range passagesOf(s, secrets) {
-		found := u.pointersIn(s, p)
-		if found == nil {
+// addresses returns the valid elements of x-torture.allow-egress or x-torture.deny-egress.
+func (v setting) addresses() (all []string) {
+	for _, text := range v.list() {
+		_, err := egress.Parse(text)
+		if err != nil {
+			v.want(false, err.Error())
 			continue
 		}
-		shown := map[string]bool{}
-		for _, m := range dotted.FindAllString(p.masked(), -1) {
-			shown[m] = true
+		all = append(all, text)
+	}
+	return all
+}
+
+// egress returns system.System.Egress for all, the system of the services. It reports each service that has an address
+// outside the run, and neither allows nor denies it.
+func (r *reader) egress(all system.System, services []*service) map[string][]string {
+	if r.excess != nil {
+		return nil
+	}
+	services = filter(services, func(s *service) bool { return s.kind != treat.Off && len(s.nodes) > 0 })
+	u, secrets := outside.SurroundingsOf(all), secretsOf(all, services)
+	allowed := map[string][]string{}
+	for _, s := range services {
+		r.checkPointers(s, s.undecided(pointersOf(s, u, secrets)))
+		if len(s.allowed) > 0 {
+			allowed[s.role] = s.allowed
+			r.note(s.at(extension, egress.AllowKey), "service %s may connect to %s, so the run can change real data there", s.Name, strings.Join(s.allowed, ", "))
 		}
-		for _, f := range found {
-			if host, _, _ := strings.Cut(f.address, ":"); shown[f.address] {
-				all = append(all, f)
-			} else if f.address = host; hostAlias.MatchString(host) {
-				all = append(all, f)
-			}
+	}
+	if len(allowed) == 0 {
+		return nil
+	}
+	return allowed
+}
+
+// pointersOf returns the addresses outside the run that s has. Those of extra_hosts come last, since they have no port.
+func pointersOf(s *service, u outside.Surroundings, secrets func() *secret.Set) (all []pointer) {
+	search := func(p outside.Passage, at func() *entry) {
+		for _, address := range u.Find(p, s.ExtraHosts) {
+			all = append(all, pointer{at(), p.Where, address})
+		}
+	}
+	for _, variable := range s.env {
+		if strings.Contains(variable, ".") {
+			p := outside.Variable(variable, secrets)
+			search(p, func() *entry { return s.variableAt(p.Where) })
+		}
+	}
+	searchCommand := func(key string, args []string) {
+		search(outside.Command(key, args, secrets), func() *entry { return s.at(key) })
+	}
+	searchCommand("entrypoint", s.Entrypoint)
+	searchCommand("command", s.Command)
+	if s.HealthCheck != nil {
+		searchCommand("healthcheck", s.HealthCheck.Test)
+	}
+	for _, f := range configurationsOf(s) {
+		search(outside.File("its file "+f.Path, string(f.Content), comment), func() *entry { return s.at() })
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.ExtraHosts)) {
+		if slices.ContainsFunc(s.ExtraHosts[name], u.Excludes) {
+			all = append(all, pointer{s.at("extra_hosts"), "extra_hosts", name})
 		}
 	}
 	return all
 }
 
-// passagesOf returns the variables and commands of s, and the configurations that it mounts as single files or below /etc.
-func passagesOf(s *service, secrets func() *secret.Set) (all []passage) {
-	for _, variable := range s.env {
-		if name, value, _ := strings.Cut(variable, "="); strings.Contains(value, ".") {
-			masked := func() string { return secrets().Variables(map[string]string{name: value})[name] }
-			all = append(all, passage{s.variableAt(name), name, variable, masked, ownAddress.MatchString(name) && !ofStore.MatchString(variable)})
-		}
-	}
-	addCommand := func(key string, args []string) {
-		masked := func() string { return strings.Join(secrets().Args(args), " ") }
-		all = append(all, passage{s.at(key), key, strings.Join(args, " "), masked, false})
-	}
-	addCommand("entrypoint", s.Entrypoint)
-	addCommand("command", s.Command)
-	if s.HealthCheck != nil {
-		addCommand("healthcheck", s.HealthCheck.Test)
-	}
+// configurationsOf returns the small files that s mounts singly or below /etc.
+func configurationsOf(s *service) []system.File {
 	single := map[string]bool{}
 	for _, v := range s.Volumes {
 		single[v.Target] = true
@@ -186,18 +101,71 @@ func passagesOf(s *service, secrets func() *secret.Set) (all []passage) {
 	for _, c := range s.Configs {
 		single[cmp.Or(c.Target, "/"+c.Source)] = true
 	}
-	for _, f := range s.node.Files {
-		if (single[f.Path] || strings.HasPrefix(f.Path, "/etc/")) && len(f.Content) <= secret.ConfigMax && mayNameHost(string(f.Content)) {
-			text := comment.ReplaceAllString(string(f.Content), "")
-			all = append(all, passage{s.at(), "its file " + f.Path, text, func() string { return "" }, true})
+	return slices.DeleteFunc(slices.Clone(s.node.Files), func(f system.File) bool {
+		return !single[f.Path] && !strings.HasPrefix(f.Path, "/etc/") || len(f.Content) > secret.ConfigMax
+	})
+}
+
+// undecided returns those pointers of s whose address neither its x-torture nor an earlier pointer covers. It stops
+// when it has more than outsideMax.
+func (s *service) undecided(pointers []pointer) (open []pointer) {
+	var decided []egress.Address
+	for _, text := range slices.Concat(s.allowed, s.denied) {
+		a, _ := egress.Parse(text) // setting.addresses has checked it
+		decided = append(decided, a)
+	}
+	isDecided := func(a egress.Address) bool {
+		return slices.ContainsFunc(decided, func(d egress.Address) bool { return d.Covers(a) })
+	}
+	for _, p := range pointers {
+		a, err := egress.Parse(p.address)
+		if err != nil || isDecided(a) || slices.ContainsFunc(s.mapped(a), isDecided) {
+			continue
+		}
+		open, decided = append(open, p), append(decided, a)
+		if len(open) > outsideMax {
+			break
+		}
+	}
+	return open
+}
+
+// mapped returns the addresses that the extra_hosts of s give to the name of a.
+func (s *service) mapped(a egress.Address) (all []egress.Address) {
+	for _, text := range s.ExtraHosts[a.Name] {
+		target, err := egress.Parse(text)
+		if err == nil {
+			target.Port = a.Port
+			all = append(all, target)
 		}
 	}
 	return all
 }
 
-// mayNameHost reports whether text has a part of a hostAlias. Other files need no slow search.
-func mayNameHost(text string) bool {
-	return strings.Contains(text, ".internal") || strings.Contains(text, "docker.for.")
+// checkPointers reports the undecided pointers of s, with one line of x-torture that decides them.
+func (r *reader) checkPointers(s *service, open []pointer) {
+	if len(open) == 0 {
+		return
+	}
+	var mentions []string
+	addresses := slices.Clone(s.allowed)
+	for _, p := range open[:min(len(open), outsideMax)] {
+		mentions, addresses = append(mentions, p.address+" in "+p.where), append(addresses, p.address)
+	}
+	if len(open) > outsideMax {
+		mentions = append(mentions, "and further addresses")
+	}
+	place, line := "the service", egress.Setting(egress.AllowKey, addresses)
+	if s.get(extension) != nil {
+		place = "its " + extension
+	} else {
+		line = fmt.Sprintf("%s: {%s}", extension, line)
+	}
+	// The message has no secret, and reader.wrong would mask the addresses of a secret variable.
+	r.mistakes = append(r.mistakes, remark{open[0].at.file, open[0].at.line, fmt.Sprintf(
+		"service %s points outside the run: %s. Containers cannot connect there, since a test could change real data. "+
+			"Use a service of this file instead, or list what should stay blocked under %s. To allow the connections, give %s this line:\n  %s",
+		s.Name, strings.Join(mentions, ", "), extension+"."+egress.DenyKey, place, line)})
 }
 
 // variableAt returns the entry that gives s a variable.
@@ -213,42 +181,6 @@ func (s *service) variableAt(name string) *entry {
 		}
 	}
 	return s.at("environment")
-}
-
-// noteOutside notes each address of the host or of another machine that the running services have. all is their system.
-func (r *reader) noteOutside(all system.System, services []*service) {
-	if r.excess != nil {
-		return
-	}
-	services = filter(services, func(s *service) bool { return s.kind != treat.Off })
-	u, secrets := surroundingsOf(all), secretsOf(all, services)
-	var pointers []*pointer
-	byAddress := map[string]*pointer{}
-	for _, s := range services {
-		for _, p := range u.pointersOf(s, secrets) {
-			if byAddress[p.address] == nil {
-				byAddress[p.address], pointers = &p, append(pointers, &p)
-			}
-			byAddress[p.address].services = append(byAddress[p.address].services, s.Name)
-		}
-	}
-	counts := map[side]int{}
-	for _, p := range pointers {
-		subject := "service " + p.services[0] + " points"
-		if names := distinct(p.services); len(names) > 1 {
-			subject = fmt.Sprintf("services %s point", strings.Join(names, ", "))
-		}
-		const remedy = "Unless that is intended, use a service of this file instead"
-		switch counts[p.side]++; {
-		case counts[p.side] == outsideMax+1:
-			r.note(p.at, "%s at further addresses outside the run, which are not listed. Check those too", subject)
-		case counts[p.side] > outsideMax:
-		case p.side == onHost:
-			r.note(p.at, "%s at the host: %s in %s. The run can change real data there. %s", subject, p.address, p.where, remedy)
-		default:
-			r.note(p.at, "%s outside the run: %s in %s. If it is reachable, the run can change real data there. %s", subject, p.address, p.where, remedy)
-		}
-	}
 }
 
 // secretsOf returns a function for the secrets of the services. It finds them at its first call, which most files never need.

@@ -45,6 +45,8 @@ type service struct {
 	nodes []string    // the names of its replicas
 	node  system.Node // what its replicas have in common
 	port  choice
+
+	allowed, denied []string // addresses outside the run, from x-torture
 }
 
 // get returns the entry at a path of keys in s, or nil.

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/runs/hunted"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 	"github.com/torture-harness/torture/internal/worlds/database/drivers"
+	"github.com/torture-harness/torture/internal/worlds/outside"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/compose"
@@ -85,7 +86,7 @@ func (s Spec) readSystem(ctx context.Context, volumes func(system.Image) []strin
 		if d.System, err = own.ofImage(s.Base.Nodes); err != nil {
 			return d, p, err
 		}
-		return d, p, own.Nodes.Apply(d.System.Nodes)
+		return d, p, errors.Join(own.Nodes.Apply(d.System.Nodes), outside.CheckImage(d.System))
 	}
 	p, err = compose.Load(ctx, compose.Options{
 		Files: own.Compose, Treat: own.Nodes.Treat, Ports: own.Nodes.Port, Data: own.Nodes.Data, Alive: own.Nodes.Alive, FatalLogs: own.Nodes.FatalLog,
