@@ -50,6 +50,39 @@ func TestOtherDataStays(t *testing.T) {
 	})
 }
 
+func TestPublicationIsRefusedBeforeAnyWrite(t *testing.T) {
+	short.Skip(t, "a server that starts slowly")
+	t.Parallel()
+	s := dbserver.Postgres(t, dbserver.Options{Args: []string{"--wal-level=logical"}})
+	s.Admin("CREATE PUBLICATION everything FOR ALL TABLES; SELECT 1")
+	s.Admin("SELECT pg_create_logical_replication_slot('copy', 'test_decoding')")
+	runAt(t, s.URL).Want(t, clitest.ExitFailed, "everything", "another database")
+	if changes := s.Admin("SELECT data FROM pg_logical_slot_get_changes('copy', NULL, NULL) WHERE data LIKE 'table %'"); changes != "" {
+		t.Errorf("a subscriber would get %s", changes)
+	}
+}
+
+// Even a DROP of an absent table would enter the binary log, and become an errant transaction if the server is a replica.
+func TestSeparateServersAreRefusedBeforeAnyWrite(t *testing.T) {
+	short.Skip(t, "servers that start slowly")
+	t.Parallel()
+	logged := dbserver.Options{Args: []string{"--log-bin=log"}}
+	a, b := dbserver.MySQL(t, logged), dbserver.MySQL(t, logged)
+	runAt(t, strings.Replace(a.URL, a.Address, a.Address+","+b.Address, 1)).Want(t, clitest.ExitFailed, "both take writes", "read_only")
+	if logged := a.Admin("SELECT @@gtid_binlog_pos") + b.Admin("SELECT @@gtid_binlog_pos"); logged != "" {
+		t.Errorf("the servers have logged the transactions %s, want none", logged)
+	}
+}
+
+// The server's only tablespace cannot grow, and the user's data has filled it.
+func TestFullTablespaceEndsTheRun(t *testing.T) {
+	short.Skip(t, "a server that starts slowly")
+	t.Parallel()
+	s := dbserver.MySQL(t, dbserver.Options{Args: []string{"--innodb-file-per-table=OFF", "--innodb-data-file-path=ibdata1:12M"}})
+	d := runAt(t, s.URL, "--workload", "queue", "--variants", "large-values", "--time-limit", "2m")
+	d.Want(t, clitest.ExitFailed, "no space left")
+}
+
 // A soak's rounds are processes of their own, whose messages the user does not see.
 func TestSoakRemovesOrNamesItsData(t *testing.T) {
 	short.Skip(t, "a soak in real time")

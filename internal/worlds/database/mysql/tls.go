@@ -36,7 +36,7 @@ func tlsOf(params map[string]string) (mode string, config *tls.Config, err error
 	case own != "" && drivers != "" && own != drivers:
 		return "", nil, errors.New("the parameters ssl-mode and tls disagree. Pass only one of them")
 	case params["sslca"] == "" && (mode == verifyCA || mode == verifyIdentity && params["tls"] != "true"):
-		return "", nil, fmt.Errorf("ssl-mode=%s needs an authority, as in the tool mysql. Name its file in the parameter ssl-ca, or pass tls=true for a public one", mode)
+		return "", nil, fmt.Errorf("ssl-mode=%s needs an authority's certificate, as in the tool mysql. Name its file in the parameter ssl-ca, or pass tls=true for a public one", mode)
 	case strings.EqualFold(params["allowpublickeyretrieval"], "false") && slices.Contains([]string{"", disabled, preferred}, mode):
 		return "", nil, errors.New("without TLS, torture cannot obey allowPublicKeyRetrieval=false. Pass ssl-mode=REQUIRED, or leave that parameter out")
 	}

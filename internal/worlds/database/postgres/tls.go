@@ -45,7 +45,7 @@ func takeStrictness(settings map[string]string) (s strictness, err error) {
 	case !knowsMin || !knowsMax:
 		return s, errors.New("ssl_min_protocol_version and ssl_max_protocol_version must be TLSv1, TLSv1.1, TLSv1.2 or TLSv1.3")
 	case strings.HasPrefix(mode, "verify-") && !verifies:
-		return s, fmt.Errorf("sslmode=%s needs an authority, as in psql. Name its file in the parameter sslrootcert, or pass sslmode=verify-full&sslrootcert=system for a public one", mode)
+		return s, fmt.Errorf("sslmode=%s needs an authority's certificate, as in psql. Name its file in the parameter sslrootcert, or pass sslmode=verify-full&sslrootcert=system for a public one", mode)
 	case verifies && folder != "":
 		return s, errors.New("torture does not read sslcrldir or PGSSLCRLDIR. Join the revocation lists in one file, and name that in the parameter sslcrl")
 	case verifies && list != "":

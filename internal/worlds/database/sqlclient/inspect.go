@@ -57,8 +57,12 @@ func (c *client) Inspect(ctx context.Context, clients int) error {
 		all.Go(func() {
 			e := system.Endpoint{Node: name, Address: c.nodes[name], Nodes: c.nodes}
 			nodes[i].address = e.Address
+			if e.Address == c.address { // a balancer may lead another session to another server than that of Setup
+				nodes[i].Standing, errs[i] = c.standing(ctx)
+				return
+			}
 			nodes[i].Standing, errs[i] = c.standingAt(ctx, e)
-			if errs[i] != nil && e.Address != c.address { // the caller names this client's node
+			if errs[i] != nil {
 				errs[i] = fmt.Errorf("the other node %s: %w", e.Address, errs[i])
 			}
 		})
@@ -71,7 +75,7 @@ func (c *client) Inspect(ctx context.Context, clients int) error {
 	if err != nil {
 		return err
 	}
-	err = c.mustBeOneSystem(nodes)
+	err = cmp.Or(c.mustBeOneSystem(nodes), mustHavePrimary(nodes))
 	if err != nil {
 		return err
 	}
@@ -85,21 +89,25 @@ func (c *client) Inspect(ctx context.Context, clients int) error {
 	return nil
 }
 
-// standingAt inspects one node, by a session of its own.
-func (d *Driver) standingAt(ctx context.Context, e system.Endpoint) (standing Standing, err error) {
+// standingAt inspects a node by a client of its own.
+func (d *Driver) standingAt(ctx context.Context, e system.Endpoint) (Standing, error) {
 	c, err := d.newClient(e)
 	if err != nil {
-		return standing, err
+		return Standing{}, err
 	}
 	defer c.Close()
+	return c.standing(ctx)
+}
+
+func (c *client) standing(ctx context.Context) (standing Standing, err error) {
 	err = c.withRemedy(ctx, func() (err error) {
-		standing, err = c.session.Inspect(ctx, d.Table)
+		standing, err = c.session.Inspect(ctx, c.Table)
 		return err
 	})
 	return standing, err
 }
 
-// mustBeOneSystem returns a Misconfigured error if the nodes show that they do not have the same data, or that only replicas would take writes.
+// mustBeOneSystem returns a Misconfigured error if the nodes show that they do not have the same data.
 func (d *Driver) mustBeOneSystem(nodes []inspected) error {
 	for i, a := range nodes {
 		for _, b := range nodes[:i] {
@@ -113,11 +121,20 @@ func (d *Driver) mustBeOneSystem(nodes []inspected) error {
 			}
 		}
 	}
-	first := func(role Role) int { return slices.IndexFunc(nodes, func(n inspected) bool { return n.Role == role }) }
-	if i := first(WritableReplica); i >= 0 && first(Primary) < 0 {
-		return database.Misconfiguredf("%s replicates another server, so torture does not write to it. Add the primary to --at", nodes[i].address)
-	}
 	return nil
+}
+
+// mustHavePrimary returns system.NotLeader if no node is a primary, since only a primary shows all that forbids a run.
+// The error is Misconfigured if a replica would take writes.
+func mustHavePrimary(nodes []inspected) error {
+	first := func(role Role) int { return slices.IndexFunc(nodes, func(n inspected) bool { return n.Role == role }) }
+	switch writable := first(WritableReplica); {
+	case first(Primary) >= 0:
+		return nil
+	case writable >= 0:
+		return database.Misconfiguredf("%s replicates another server, so torture does not write to it. Add the primary to --at", nodes[writable].address)
+	}
+	return system.NotLeader
 }
 
 // differ reports whether two identifiers are known, and are not the same.

@@ -26,7 +26,9 @@ func inspect(t *testing.T, clients int, url string, others ...string) (next func
 		e.Nodes[fmt.Sprint("n", i+2)] = other
 	}
 	next = func() client { return clientOf(t, d, e) }
-	inspector := next().Client.(interface {
+	first := next()
+	defer first.Close()
+	inspector := first.Client.(interface {
 		Inspect(context.Context, int) error
 	})
 	return next, inspector.Inspect(t.Context(), clients)
@@ -105,6 +107,10 @@ func TestPostgresInspection(t *testing.T) {
 		_, err := inspect(t, 5, s.URL, dbserver.FreeAddress(t))
 		if err == nil || errors.As(err, new(database.Misconfigured)) {
 			t.Errorf("a node is down: got %v, want an error that may pass", err)
+		}
+		_, err = inspect(t, 5, standby.URL)
+		if !errors.Is(err, system.NotLeader) {
+			t.Errorf("only a standby: got %v, want not-leader", err)
 		}
 		standby.Admin("SELECT pg_promote()")
 		refuses(t, "both take writes", s.URL, standby.Address)
