@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/runs/external"
+	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run"
@@ -26,7 +27,7 @@ func (a *app) removeData(ctx context.Context, tr *run.Trial, o *conduct.Outcome)
 	s, firstKey := *tr.System, tr.Manifest.FirstKey
 	advice := external.Removal(s, firstKey)
 	switch {
-	case advice == "":
+	case advice == "", o != nil && database.HasNoData(o.Run): // even a scan would take memory from a full server
 	case o != nil && o.Verdict == checker.Valid && o.State == store.Complete:
 		if err := external.Remove(ctx, s, firstKey); err != nil {
 			o.RemovalError = realsystem.Secrets(&s, nil).Text(fmt.Sprintf("remove the run's data: %v; %s", err, advice))

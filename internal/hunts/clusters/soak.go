@@ -17,6 +17,7 @@ import (
 	"github.com/torture-harness/torture/internal/hunts/steer"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/runs/hunted"
+	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/run/hunt"
 )
@@ -127,7 +128,7 @@ func (s *Soak) adviseRemoval(res hunt.Seed) {
 	dir, worked := s.runOf(res.Seed)
 	s.mu.Unlock()
 	var m store.Manifest
-	if removed := o != nil && o.Verdict == checker.Valid && o.State == store.Complete; removed || !worked || s.Removal == nil {
+	if removed := o != nil && o.Verdict == checker.Valid && o.State == store.Complete; removed || !worked || s.Removal == nil || database.HasNoData(dir) {
 		return
 	} else if o != nil {
 		m = o.Manifest

@@ -43,21 +43,25 @@ func Remove(ctx context.Context, s system.System, firstKey int) error {
 	if err != nil {
 		return err
 	}
-	nodes := map[string]string{}
-	for _, n := range s.Nodes {
-		nodes[n.Name] = n.Address
-	}
 	var errs []error
 	for _, n := range s.Nodes {
 		if n.ReadOnly || n.Internal {
 			continue
 		}
-		if err = removeAt(ctx, d, system.Endpoint{Node: n.Name, Address: n.Address, Nodes: nodes}); err == nil {
+		if err = removeAt(ctx, d, endpointOf(s, n)); err == nil {
 			return nil
 		}
 		errs = append(errs, fmt.Errorf("%s: %w", n.Address, err))
 	}
 	return errors.Join(errs...)
+}
+
+func endpointOf(s system.System, n system.Node) system.Endpoint {
+	e := system.Endpoint{Node: n.Name, Address: n.Address, Nodes: map[string]string{}}
+	for _, other := range s.Nodes {
+		e.Nodes[other.Name] = other.Address
+	}
+	return e
 }
 
 func removeAt(ctx context.Context, d database.Driver, e system.Endpoint) error {

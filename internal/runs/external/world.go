@@ -19,7 +19,6 @@ import (
 	"github.com/torture-harness/torture/internal/judge/refusal"
 	"github.com/torture-harness/torture/internal/worlds/clients"
 	"github.com/torture-harness/torture/internal/worlds/database"
-	"github.com/torture-harness/torture/internal/worlds/database/drivers"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
@@ -41,6 +40,8 @@ type world struct {
 	clients *clients.Group
 	failed  atomic.Pointer[error] // the first error that ends the run
 	close   func() error
+
+	endGuard func() // see inspect
 
 	silentSince sync.Map // by node: the time of its first final operation in a row without an answer
 	answered    sync.Map // by node: it has answered a final operation
@@ -67,7 +68,7 @@ func connect(ctx context.Context, tr *run.Trial, s run.Setting) (*world, error) 
 	for _, n := range tr.System.Nodes {
 		w.players = append(w.players, histories.Player{Node: n.Name, Declared: n.Role})
 	}
-	source, err := drivers.Connect(tr.Target, tr.Workload, *tr.System, m.FirstKey, dir)
+	source, err := w.inspect(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +80,7 @@ func connect(ctx context.Context, tr *run.Trial, s run.Setting) (*world, error) 
 	s.Say(announcement(*tr.System, m.FirstKey))
 	if err := w.start(ctx, s.Program); err != nil {
 		_ = w.clients.Close() // err has the cause
+		w.endGuard()
 		return nil, err
 	}
 	return w, nil
@@ -216,4 +218,4 @@ func (w *world) failure() error {
 func (w *world) Nodes() []string           { return w.tr.Nodes }
 func (w *world) Roles() []histories.Player { return w.players }
 func (w *world) ClientSupports() []string  { return w.clients.Supports() }
-func (w *world) Close() error              { return w.close() }
+func (w *world) Close() error              { defer w.endGuard(); return w.close() }

@@ -18,12 +18,17 @@ const bytesPerSecond, bytesPerRun = 256 << 10, 5 << 20
 // rateMax replaces a higher rate, which stands for "no limit" and is not reached.
 const rateMax = 5000
 
+// Mean returns about the greatest mean size of a value, in a run with this rate and time limit.
+func Mean(rate float64, limit time.Duration) float64 {
+	return min(bytesPerSecond, bytesPerRun/limit.Seconds()) / min(rate, rateMax)
+}
+
 // Sized returns g with a size for each value, for a run with this seed, rate and time limit. Most
 // values stay small, and a few span many pages. A value has the same size whenever it occurs with a
 // key, so that a compare-and-set finds it.
 func Sized(g gen.Generator, seed uint64, rate float64, limit time.Duration) gen.Generator {
 	// The sizes have a Lomax distribution. Cut off at sizeMax, its mean is about eight times its median.
-	median := min(bytesPerSecond, bytesPerRun/limit.Seconds()) / min(rate, rateMax) / 8
+	median := Mean(rate, limit) / 8
 	return gen.Map(func(op gen.Op) gen.Op {
 		var sizes []int
 		mapValues(op, func(value []byte) []byte {

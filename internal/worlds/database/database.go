@@ -26,6 +26,8 @@ type Config struct {
 	Disposable bool
 	// HostNames has the name that a node's certificate must have, by node. If a node lacks one, it is the host of its address.
 	HostNames map[string]string
+	// Guard protects the servers of a run with --at. It is nil for all other runs, and for the removal of data.
+	Guard *Guard
 }
 
 // Namespace returns the name of the run's table in SQL. In other protocols, each key of the run begins with it.

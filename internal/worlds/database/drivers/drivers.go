@@ -25,12 +25,15 @@ var constructors = map[dburl.Protocol]func(database.Config) (database.Driver, er
 
 // Of returns the driver of s for the run with this first key, or nil if s has no built-in client. It connects to
 // nothing. The error names a mistake in the URL.
-func Of(s system.System, firstKey int) (database.Driver, error) {
+func Of(s system.System, firstKey int) (database.Driver, error) { return Guarded(s, firstKey, nil) }
+
+// Guarded is like Of, with the value of database.Config.Guard.
+func Guarded(s system.System, firstKey int, guard *database.Guard) (database.Driver, error) {
 	u, ok := realsystem.DatabaseOf(&s)
 	if !ok {
 		return nil, nil
 	}
-	config := database.Config{URL: u, Getenv: os.Getenv, FirstKey: firstKey}
+	config := database.Config{URL: u, Getenv: os.Getenv, FirstKey: firstKey, Guard: guard}
 	if s.Nodes[0].Address == "" {
 		config.Disposable, config.Getenv, config.HostNames = true, passwordVariable, map[string]string{}
 		for _, n := range s.Nodes {
@@ -61,5 +64,10 @@ func Connect(t targets.Target, w targets.Workload, s system.System, firstKey int
 	if d == nil {
 		return realsystem.Connect(t, w, s, dir), nil
 	}
-	return func(ctx context.Context, e system.Endpoint) (system.Client, error) { return d.Connect(ctx, e) }, nil
+	return Source(d), nil
+}
+
+// Source returns the source of the clients of d.
+func Source(d database.Driver) system.Connect {
+	return func(ctx context.Context, e system.Endpoint) (system.Client, error) { return d.Connect(ctx, e) }
 }

@@ -87,6 +87,7 @@ func (c *Client) ContextOf(ctx context.Context, op histories.Op) context.Context
 
 // Do performs an operation of a workload, or database.Leads.
 func (c *Client) Do(ctx context.Context, op histories.Op) (any, error) {
+	c.Link.guard.Count()
 	ctx = c.ContextOf(ctx, op)
 	key, value := strings.Trim(string(op.Key), `"`), string(op.Value)
 	switch c.workload + " " + op.F {

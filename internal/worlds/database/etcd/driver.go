@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/system"
@@ -88,7 +89,11 @@ func tlsOf(config database.Config) (*tls.Config, map[string]string, error) {
 
 // Connect implements database.Driver.
 func (d *driver) Connect(_ context.Context, e system.Endpoint) (database.Client, error) {
-	l := &Link{address: e.Address, tls: d.tls.Clone()}
+	return &tenant{Client: newClient(d.linkTo(e), e.Workload, d.settings), driver: d, endpoint: e}, nil
+}
+
+func (d *driver) linkTo(e system.Endpoint) *Link {
+	l := &Link{address: e.Address, tls: d.tls.Clone(), guard: d.config.Guard}
 	if l.tls != nil {
 		l.tls.ServerName = d.config.HostName(e)
 	}
@@ -96,7 +101,7 @@ func (d *driver) Connect(_ context.Context, e system.Endpoint) (database.Client,
 		shared, _ := d.logins.LoadOrStore(e.Address, &login{user: d.user, password: d.password, turn: make(chan struct{}, 1)})
 		l.login = shared.(*login)
 	}
-	return &tenant{Client: newClient(l, e.Workload, d.settings)}, nil
+	return l
 }
 
 // Removal returns a command of etcdctl, which asks for the password unless ETCDCTL_PASSWORD has it.
@@ -126,7 +131,32 @@ func (d *driver) Removal() string {
 // A tenant is a client of a cluster that may have other users.
 type tenant struct {
 	*Client
-	survey database.Survey
+	driver   *driver
+	endpoint system.Endpoint
+	survey   database.Survey
+}
+
+// Do implements system.Client.
+func (t *tenant) Do(ctx context.Context, op histories.Op) (any, error) {
+	err := t.vetOnce(ctx)
+	if errors.As(err, new(system.NoEffect)) {
+		return nil, err
+	}
+	if err != nil {
+		return nil, withoutEffect(err)
+	}
+	return t.Client.Do(ctx, op)
+}
+
+// vetOnce vets a member that has not answered during the inspection.
+func (t *tenant) vetOnce(ctx context.Context) error {
+	guard := t.Link.guard
+	if guard == nil || guard.Watches(t.endpoint.Address) {
+		return nil
+	}
+	_, err := t.driver.vet(ctx, t.endpoint)
+	guard.Refuse(err)
+	return err
 }
 
 // Setup tests the connection, the login and the rights to the namespace. It changes nothing.
@@ -158,15 +188,15 @@ func (t *tenant) Setup(ctx context.Context, _ int) error {
 	return nil
 }
 
-// notes returns the member's version and its alarms, as far as it tells them.
+// notes returns the member's version, as far as it tells it.
 func (t *tenant) notes(ctx context.Context) []string {
 	s, err := pb.NewMaintenanceClient(t.Link).Status(ctx, &pb.StatusRequest{})
 	notes := []string{"etcd " + cmp.Or(s.GetVersion(), "of an unknown version")}
+	if t.Link.guard != nil {
+		notes = append(notes, t.Link.guard.Note())
+	}
 	if rpctypes.Error(err) == rpctypes.ErrPermissionDenied {
 		return append(notes, "torture cannot find the leader, since etcd 3.6.0 to 3.6.11 tell their status only to the role root")
-	}
-	for _, alarm := range s.GetErrors() {
-		notes = append(notes, "the member reports "+strings.TrimSpace(alarm))
 	}
 	return notes
 }

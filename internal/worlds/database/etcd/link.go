@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -66,6 +67,7 @@ type Link struct {
 	tls     *tls.Config // nil: no TLS
 	login   *login      // nil: no login
 	options []grpc.DialOption
+	guard   *database.Guard // nil: the connections have no limit
 
 	conn   *grpc.ClientConn
 	opened time.Time
@@ -125,6 +127,9 @@ func (l *Link) connect(ctx context.Context) (err error) {
 		transport = credentials.NewTLS(l.tls)
 	}
 	options := []grpc.DialOption{grpc.WithTransportCredentials(transport), grpc.WithDisableRetry(), grpc.WithNoProxy()}
+	if l.guard != nil {
+		options = append(options, grpc.WithContextDialer(l.guard.Dial))
+	}
 	l.conn, err = grpc.NewClient("passthrough:///"+l.address, append(options, l.options...)...)
 	if err != nil {
 		return errors.Join(system.ErrBroken, err)

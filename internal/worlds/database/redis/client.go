@@ -46,6 +46,7 @@ func (*client) Supports() []string {
 
 // Do implements system.Client.
 func (c *client) Do(ctx context.Context, op histories.Op) (result any, err error) {
+	c.Guard.Count()
 	if op.F == database.Leads {
 		result, err = c.leads(ctx)
 	} else if r, bad := plan(c.prefix(), c.endpoint.Workload, op); bad != nil {
@@ -172,7 +173,7 @@ func (c *client) admit(ctx context.Context, l *link) error {
 			return cmp.Or(err, error(system.NotLeader))
 		}
 	}
-	l.admitted = true
+	l.admitted = l.mode == "cluster" || !c.writableReplicas.Load() // otherwise each operation asks for the role first
 	return nil
 }
 
@@ -187,6 +188,10 @@ func (c *client) connect(ctx context.Context, via route) (l *link, err error) {
 		return nil, err
 	}
 	err = l.logIn(ctx, c.login)
+	if err == nil && c.Guard != nil && !c.Guard.Watches(l.address) { // it was down or unknown during the inspection
+		_, err = c.vet(ctx, l)
+		c.Guard.Refuse(err)
+	}
 	if !c.proxy && l.Err() == nil {
 		err = cmp.Or(err, l.identify(ctx)) // a Sentinel may answer although it has refused the login
 	}

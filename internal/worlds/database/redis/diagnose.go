@@ -28,7 +28,11 @@ func (c *client) explain(err error) error {
 	case code(err) == "DENIED":
 		return database.Misconfiguredf("the server is in protected mode, and serves only its own host: give it a password, or set protected-mode no")
 	case says(err, lacksRight):
-		return database.Misconfiguredf("the user lacks a right: %v. Grant it with ACL SETUSER: ~torture_* +@all -@dangerous suffices", err)
+		return database.Misconfiguredf("the user lacks a right: %v. Grant it with ACL SETUSER: ~torture_* +@all -@dangerous +info suffices", err)
+	case says(err, tooManyClients):
+		return database.Misconfiguredf("the server has reached its maxclients. Raise that setting, or test another server")
+	case code(err) == "MISCONF":
+		return database.Misconfiguredf("the server cannot write to its disk, which may be full. Mend that first: %v", err)
 	case says(err, unknownCommand):
 		return database.Misconfiguredf("the server lacks a command of this workload: %v. Choose another workload, or add proxy=true to the URL of a proxy", err)
 	case says(err, unknownDatabase):

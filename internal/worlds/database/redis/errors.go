@@ -41,6 +41,7 @@ var (
 	wrongLogin      = regexp.MustCompile(`^WRONGPASS|invalid password|wrong number of arguments`)
 	unknownCommand  = regexp.MustCompile(`(?i)(unknown|unsupported) (redis )?command|command is not supported`)
 	lacksRight      = regexp.MustCompile(`^NOPERM|user executing the script|ACL failure`)
+	tooManyClients  = regexp.MustCompile(`^ERR max number of clients`)
 	unknownDatabase = regexp.MustCompile(`DB index|SELECT is not allowed`)
 )
 

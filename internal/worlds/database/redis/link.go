@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"net"
 	"slices"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 type link struct {
 	redigo.Conn
 	address string
+	name    string // the one that a certificate must have
 	opened  time.Time
 	identity
 	// askRole is the command to which the server has told its identity. It is nil for a proxy that knows none.
@@ -63,7 +63,7 @@ func text(reply any) string {
 
 // dial returns a link that has sent no command. name is the one that a certificate must have.
 func (d *driver) dial(ctx context.Context, address, name string) (*link, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	conn, err := d.Guard.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (d *driver) dial(ctx context.Context, address, name string) (*link, error) 
 		}
 		conn = secure
 	}
-	return &link{Conn: redigo.NewConn(conn, 0, 0), address: address, opened: time.Now()}, nil
+	return &link{Conn: redigo.NewConn(conn, 0, 0), address: address, name: name, opened: time.Now()}, nil
 }
 
 // exchange sends the commands together, and returns their replies, among which may be errors. If ctx

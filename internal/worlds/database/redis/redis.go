@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/system"
@@ -29,6 +30,9 @@ type driver struct {
 	tls                  *tls.Config // nil: no TLS
 	// spares has the advertised addresses of a cluster's nodes, once Setup has found more of them than the user has named.
 	spares atomic.Pointer[[]string]
+	// writableReplicas means that a replica accepts writes. A demoted primary then probably does so too.
+	writableReplicas atomic.Bool
+	failoverPatience time.Duration
 }
 
 type login struct{ user, password string }
@@ -44,7 +48,7 @@ var (
 
 // New returns the driver of a URL. It connects to nothing.
 func New(c database.Config) (database.Driver, error) {
-	d := &driver{Config: c, params: map[string]string{}}
+	d := &driver{Config: c, params: map[string]string{}, failoverPatience: failoverPatience}
 	given := c.URL.DriverParams()
 	for _, spelled := range slices.Sorted(maps.Keys(given)) {
 		name := cmp.Or(spellings[spelled], spelled)
@@ -105,11 +109,15 @@ func (d *driver) loadTLS() (*tls.Config, error) {
 
 // Connect implements database.Driver.
 func (d *driver) Connect(_ context.Context, e system.Endpoint) (database.Client, error) {
+	return d.clientOf(e), nil
+}
+
+func (d *driver) clientOf(e system.Endpoint) *client {
 	c := &client{driver: d, endpoint: e, links: map[route]*link{}, slots: map[uint16]string{}}
 	if d.URL.Sentinel {
 		c.sentinels, c.follows = c.findSentinels()
 	}
-	return c, nil
+	return c
 }
 
 // prefix returns the beginning of each key of the run.
@@ -144,7 +152,7 @@ func (d *driver) Removal() string {
 	if cli += option(" --user", d.login.user) + " -u redis://$at"; d.db != 0 {
 		cli += fmt.Sprint("/", d.db)
 	}
-	return fmt.Sprintf("for at in %s; do %s --scan --pattern '%s*' | xargs -r -n 1 %[2]s del; done # %[4]s", servers, cli, d.prefix(), hint)
+	return fmt.Sprintf("for at in %s; do %s --scan --pattern '%s*' | xargs -r -n 1 %[2]s unlink; done # %[4]s", servers, cli, d.prefix(), hint)
 }
 
 // hosts returns the URL's hosts with their ports.

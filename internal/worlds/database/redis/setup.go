@@ -77,23 +77,29 @@ func (c *client) rehearse(ctx context.Context) (*link, error) {
 		keys = append(keys, r.keys...)
 	}
 	removal := request{keys: keys, result: first}
-	removal.add(redigo.Args{"DEL"}.AddFlat(keys)...)
+	removal.add(redigo.Args{c.deletion()}.AddFlat(keys)...)
 	_, notRemoved := c.perform(ctx, removal)
 	return l, cmp.Or(err, notRemoved)
 }
 
+// deletion returns the command that removes the run's keys. DEL blocks a server while it frees a large set, but not
+// every proxy knows UNLINK.
+func (c *client) deletion() string {
+	if l := c.links[route{}]; l == nil || l.askRole == nil {
+		return "DEL"
+	}
+	return "UNLINK"
+}
+
 // takeSurvey describes the server of l, and tests the rights that Remove needs.
 func (c *client) takeSurvey(ctx context.Context, l *link) error {
-	info := map[string]string{}
+	var info info
 	if l.askRole != nil {
 		reply, err := l.call(ctx, "INFO")
 		if err != nil && code(err) == "" {
 			return err
 		}
-		for line := range strings.Lines(text(reply)) {
-			name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-			info[name] = value
-		}
+		info = infoIn(reply)
 	}
 	name := cmp.Or(info["server_name"], l.product, "redis")
 	product := strings.TrimSpace(strings.ToUpper(name[:1]) + name[1:] + " " + cmp.Or(info[name+"_version"], l.version))
@@ -110,6 +116,8 @@ func (c *client) takeSurvey(ctx context.Context, l *link) error {
 		c.survey.Notes = append(c.survey.Notes, fmt.Sprintf(format, args...))
 	}
 	switch limit, policy := info["maxmemory"], info["maxmemory_policy"]; {
+	case c.Guard != nil: // it ends the run before the server evicts a key
+		note("%s", c.Guard.Note())
 	case policy == "":
 		note("Without the command INFO, torture cannot tell whether the server evicts keys, which would count as lost writes")
 	case limit != "0" && (strings.HasPrefix(policy, "allkeys") || strings.HasPrefix(policy, "volatile") && c.endpoint.Workload == "lock"):
@@ -150,7 +158,7 @@ func (c *client) Remove(ctx context.Context) error {
 				if l.mode == "cluster" { // the key may be in a slot that the node imports
 					deletes = append(deletes, command{"ASKING"})
 				}
-				deletes = append(deletes, command{"DEL", key})
+				deletes = append(deletes, command{c.deletion(), key})
 			}
 			if len(deletes) > 0 {
 				replies, err := l.exchange(ctx, deletes...)

@@ -51,7 +51,7 @@ func TestLogin(t *testing.T) {
 	must(t, at(t, "redis://"+dbserver.RedisAdminPassword+"@"+s.Address, "set").Setup(t.Context(), 1))
 	misconfigured(t, at(t, s.URL+"/99", "set"), "no database 99")
 	expect(t, at(t, "redis://app:a-wrong-one@"+s.Address, "set"), "add - 1 → fail …")
-	for right, workload := range map[string]string{"-smembers": "set", "-scan": "set", "-del": "queue", "-xtrim": "watch", "-incr": "lock", "resetkeys": "bank"} {
+	for right, workload := range map[string]string{"-smembers": "set", "-scan": "set", "-unlink": "queue", "-xtrim": "watch", "-incr": "lock", "resetkeys": "bank"} {
 		s.Admin("ACL SETUSER app " + right)
 		misconfigured(t, at(t, s.URL, workload), "lacks a right")
 		s.Admin("ACL SETUSER app ~torture_* +@all -@dangerous\nFLUSHALL")
