@@ -53,12 +53,13 @@ func TestOtherDataStays(t *testing.T) {
 func TestPublicationIsRefusedBeforeAnyWrite(t *testing.T) {
 	short.Skip(t, "a server that starts slowly")
 	t.Parallel()
-	s := dbserver.Postgres(t, dbserver.Options{Args: []string{"--wal-level=logical"}})
-	s.Admin("CREATE PUBLICATION everything FOR ALL TABLES; SELECT 1")
-	s.Admin("SELECT pg_create_logical_replication_slot('copy', 'test_decoding')")
+	s := dbserver.Postgres(t, dbserver.Options{Args: []string{"--wal-level=logical", "--autovacuum=off"}})
+	s.Admin("CREATE PUBLICATION everything FOR ALL TABLES")
+	const nextID = "SELECT pg_snapshot_xmax(pg_current_snapshot())"
+	before := s.Admin(nextID)
 	runAt(t, s.URL).Want(t, clitest.ExitFailed, "everything", "another database")
-	if changes := s.Admin("SELECT data FROM pg_logical_slot_get_changes('copy', NULL, NULL) WHERE data LIKE 'table %'"); changes != "" {
-		t.Errorf("a subscriber would get %s", changes)
+	if after := s.Admin(nextID); after != before {
+		t.Errorf("the next transaction ID has moved from %s to %s, so the run has written", before, after)
 	}
 }
 
@@ -74,13 +75,16 @@ func TestSeparateServersAreRefusedBeforeAnyWrite(t *testing.T) {
 	}
 }
 
-// The server's only tablespace cannot grow, and the user's data has filled it.
+// The server's only tablespace cannot grow.
 func TestFullTablespaceEndsTheRun(t *testing.T) {
 	short.Skip(t, "a server that starts slowly")
 	t.Parallel()
 	s := dbserver.MySQL(t, dbserver.Options{Args: []string{"--innodb-file-per-table=OFF", "--innodb-data-file-path=ibdata1:12M"}})
 	d := runAt(t, s.URL, "--workload", "queue", "--variants", "large-values", "--time-limit", "2m")
 	d.Want(t, clitest.ExitFailed, "no space left")
+	if left := s.Admin("SHOW TABLES"); left != "" {
+		t.Errorf("the table %s still takes the space", left)
+	}
 }
 
 // A soak's rounds are processes of their own, whose messages the user does not see.

@@ -91,11 +91,16 @@ func TestWorkloadsThatSeedsDraw(t *testing.T) {
 	}
 }
 
-func TestSeparateServersAreAnError(t *testing.T) {
+func TestReplicaThatNeverGetsTheTableIsAnError(t *testing.T) {
 	short.Skip(t, "half a minute of waiting for replication")
 	t.Parallel()
-	a, b := dbserver.Postgres(t, dbserver.Options{}), dbserver.Postgres(t, dbserver.Options{})
-	runAt(t, a.URL+","+b.URL).Want(t, clitest.ExitFailed, "separate databases")
+	primary := dbserver.Postgres(t, dbserver.Options{})
+	standby := dbserver.PostgresStandby(t, primary)
+	standby.Admin("SELECT pg_wal_replay_pause()")
+	runAt(t, primary.URL+","+standby.URL).Want(t, clitest.ExitFailed, "still lacks the table")
+	if left := primary.Admin("SELECT tablename FROM pg_tables WHERE schemaname = 'public'"); left != "" {
+		t.Errorf("the run has left the table %s", left)
+	}
 }
 
 // The standby replays nothing until the run has created its table at the primary, and a second more.

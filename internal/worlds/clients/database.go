@@ -14,20 +14,6 @@ import (
 
 // This file has the steps of a start that only built-in clients need.
 
-// An inspector is a built-in client that can look at all nodes without a write.
-type inspector interface {
-	// Inspect returns a database.Misconfigured error if a run with that many clients could do harm.
-	Inspect(ctx context.Context, clients int) error
-}
-
-// inspect lets c look at the nodes before its set-up, unless torture has started them.
-func (g *Group) inspect(ctx context.Context, c system.Client) error {
-	if c, ok := c.(inspector); ok && g.cfg.System.Nodes[0].Address != "" {
-		return c.Inspect(ctx, g.cfg.Clients)
-	}
-	return nil
-}
-
 // report adds the server's promise to the names that the client supports, and tells the user of the server once.
 func (g *Group) report(s database.Survey) {
 	g.supports = slices.Concat(g.supports, s.Declared())

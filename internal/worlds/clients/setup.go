@@ -66,10 +66,7 @@ func (g *Group) setUpAt(ctx context.Context, node string, timeout time.Duration)
 	if c, ok := c.(system.SetupClient); ok {
 		limited, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		err = g.inspect(limited, c)
-		if err == nil {
-			err = c.Setup(limited, g.cfg.FirstKey)
-		}
+		err = c.Setup(limited, g.cfg.FirstKey)
 	} else {
 		g.supports = append(slices.Clip(g.supports), variant.NoSetup)
 	}

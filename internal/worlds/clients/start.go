@@ -22,7 +22,7 @@ type patience struct {
 	member   time.Duration // for the first answer of a member; then the run begins without it
 	stranger time.Duration // for the first answer of any other node; then the run ends
 	newKey   time.Duration // for each step of servesNewKeys
-	replica  time.Duration // for a replica to get a built-in client's set-up; then the run begins anyway
+	replica  time.Duration // for a replica to get a built-in client's set-up; then a run in containers begins anyway
 }
 
 var defaultPatience = patience{setup: system.DefaultBoot, member: 10 * time.Second, stranger: system.DefaultBoot, newKey: 2 * time.Second, replica: 30 * time.Second}

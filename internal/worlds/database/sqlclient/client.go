@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"syscall"
@@ -46,20 +45,6 @@ type uncommitted struct{ error }
 
 func (e uncommitted) Unwrap() error { return e.error }
 
-// A fullDisk ends a run at a running server, since further writes would take any space that becomes free.
-type fullDisk struct {
-	address string
-	cause   error
-}
-
-// freeSpace is the remedy for an error of Driver.Full.
-const freeSpace = "The server has no space left, so torture has stopped writing. Free some space, or raise its quota"
-
-func (e fullDisk) Error() string { return fmt.Sprintf("%s: %v. %s", e.address, e.cause, freeSpace) }
-
-// Is makes the run end without a verdict.
-func (fullDisk) Is(target error) bool { return target == system.ErrBroken }
-
 // Supports implements system.VariantClient. The delete of an absent row is a read at the primary, which may
 // not yet see a row that its synchronous standby returns. So reads at any node exclude deletes.
 func (c *client) Supports() []string {
@@ -83,10 +68,11 @@ func (c *client) Do(ctx context.Context, op histories.Op) (result any, err error
 	} else {
 		result, err = c.atRightNode(ctx, op)
 	}
+	if guard := c.Config.Guard; guard != nil && c.Full(err) { // further writes would take any space that becomes free
+		guard.Refuse(database.Misconfiguredf("%s: %v. %s", c.address, err, freeSpace))
+	}
 	c.refused = errors.Is(err, system.NotLeader)
 	switch anyNode := c.Config.URL.ReadsAnywhere(); {
-	case !c.Config.Disposable && c.Full(err):
-		return nil, fullDisk{c.address, err}
 	case anyNode && err != nil && session.Broken() && !errors.Is(err, system.ErrBroken):
 		// The next connection may reach a replica that lags further. An unknown outcome ends the process, and so its guarantees.
 		return nil, errors.New(outcome(err).Error())

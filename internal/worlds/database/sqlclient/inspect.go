@@ -47,6 +47,8 @@ type inspected struct {
 
 // Inspect looks at each node of the run, and commits nothing. It returns a Misconfigured error if a run with that many
 // clients could do harm. Otherwise it bounds the connections of the driver's later clients.
+//
+// The driver is no database.Inspector, since no node may be passed over, and roles may change between two attempts at Setup.
 func (c *client) Inspect(ctx context.Context, clients int) error {
 	names := slices.Sorted(maps.Keys(c.nodes))
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(c.nodes[a], c.nodes[b]) })
@@ -160,8 +162,8 @@ func (n inspected) spare(clients int, nodes []inspected) (int, error) {
 		if room > spareMin {
 			remedy = fmt.Sprintf("Pass --clients %d or less, or raise that limit", room-spareMin)
 		}
-		return 0, database.Misconfiguredf("%s leaves %d connections free at %s. The run needs %d, and a quarter of the free ones must stay for other users. %s",
-			limit, free, n.address, (clients+spareMin)*addresses, remedy)
+		return 0, database.Misconfiguredf("at %s, %s leaves %d connections free. The run needs %d, and a quarter of the free ones must stay for other users. %s",
+			n.address, limit, free, (clients+spareMin)*addresses, remedy)
 	}
 	return spare, nil
 }

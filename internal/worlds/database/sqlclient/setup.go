@@ -15,8 +15,17 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
+// freeSpace is the remedy for an error of Driver.Full.
+const freeSpace = "The server has no space left. Free some, or raise its quota"
+
 // Setup implements system.SetupClient.
 func (c *client) Setup(ctx context.Context, _ int) error {
+	if guard := c.Config.Guard; guard != nil {
+		err := c.Inspect(ctx, guard.Clients)
+		if err != nil {
+			return err
+		}
+	}
 	return c.withRemedy(ctx, func() error { return c.prepare(ctx) })
 }
 
