@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/torture-harness/torture/internal/worlds/database"
@@ -18,6 +20,10 @@ const removalTimeout = 30 * time.Second
 
 // Database returns the declaration of the nodes that u names, with its built-in client.
 func Database(u dburl.URL) (system.System, error) {
+	err := checkEtcdHosts(u)
+	if err != nil {
+		return system.System{}, err
+	}
 	addresses, err := u.Addresses(os.Getenv)
 	if err != nil {
 		return system.System{}, err
@@ -25,6 +31,17 @@ func Database(u dburl.URL) (system.System, error) {
 	s, err := System(addresses)
 	s.Database = u.At(addresses).String()
 	return s, err
+}
+
+// checkEtcdHosts returns an error if u would lead to localhost, whereas etcdctl would take its hosts from a variable.
+func checkEtcdHosts(u dburl.URL) error {
+	unnamed := len(u.Hosts) == 0 || slices.ContainsFunc(u.Hosts, func(host string) bool { return strings.HasPrefix(host, ":") })
+	for _, variable := range []string{"ETCDCTL_ENDPOINTS", "ETCDCTL_DISCOVERY_SRV"} {
+		if u.Protocol == dburl.Etcd && unnamed && os.Getenv(variable) != "" {
+			return fmt.Errorf("the URL names no host, and torture does not read %s. List the members, as in etcd://etcd1,etcd2,etcd3, or with TLS etcds://", variable)
+		}
+	}
+	return nil
 }
 
 // Removal returns a sentence that says how to remove the data of the run of s with this first key. It

@@ -62,7 +62,7 @@ func (w *world) inspect(ctx context.Context, setting run.Setting) (system.Connec
 func makeRoom(s system.System, firstKey int, setting run.Setting) {
 	err := Remove(context.Background(), s, firstKey)
 	if err == nil {
-		setting.Say("the run's data has been removed, since the server lacks room")
+		setting.Say("the run's data has been removed, so that it does not fill the server")
 		err = database.NoteNoData(setting.Dir)
 	}
 	if err != nil {

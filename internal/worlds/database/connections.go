@@ -42,10 +42,15 @@ func (c *connections) SetLimit(address string, limit int) {
 	c.limits[address] = limit
 }
 
+// greatestLimit returns the greatest limit of the addresses that have their own, or else that of the others.
 func (c *connections) greatestLimit() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Max(slices.Collect(maps.Values(c.limits)))
+	own := maps.Clone(c.limits)
+	if len(own) > 1 {
+		delete(own, anyAddress)
+	}
+	return slices.Max(slices.Collect(maps.Values(own)))
 }
 
 // dial returns a TCP connection. At the limit of the address, it waits for the end of another one, and

@@ -111,7 +111,7 @@ func (g *Guard) Dial(ctx context.Context, address string) (net.Conn, error) {
 
 // Note returns the sentence of a Survey that states the limit of connections.
 func (g *Guard) Note() string {
-	return fmt.Sprintf("The run holds at most %d connections to each address", g.greatestLimit())
+	return fmt.Sprintf("The run holds at most %d connections to each server", g.greatestLimit())
 }
 
 // Count notes that an operation begins. g may be nil.
@@ -145,13 +145,8 @@ func (g *Guard) Check(r Room) error {
 	return fmt.Errorf("%w: %s has only %s free below its %s. At that limit, %s. %s, or test another server", ErrNoRoom, r.Server, plural.Bytes(max(r.Free, 0)), r.Limit, r.Harm, r.Remedy)
 }
 
-// Refuse ends the run if err is Misconfigured. It serves a server that a client has reached after Inspect.
-func (g *Guard) Refuse(err error) {
-	refusal, refused := errors.AsType[Misconfigured](err)
-	if refused {
-		g.fail(fmt.Errorf("%w: %w", ErrNoRoom, refusal))
-	}
-}
+// Refuse ends the run for the refusal of a server that a client has reached only after Inspect.
+func (g *Guard) Refuse(refusal error) { g.fail(fmt.Errorf("%w: %w", ErrNoRoom, refusal)) }
 
 // A Watcher looks at one server again and again.
 type Watcher interface {

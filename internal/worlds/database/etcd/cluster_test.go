@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/worlds/database"
+	"github.com/torture-harness/torture/system"
 )
 
 // await repeats an operation until its result begins with want.
@@ -149,7 +151,15 @@ func TestWriteBeyondTheQuotaHasAnUnknownOutcome(t *testing.T) {
 	short.Skip(t, "a full member")
 	s := dbserver.Etcd(t, dbserver.Options{Args: []string{"--quota-backend-bytes", "200000"}})
 	sessionsOf(t, configOf(t, s.URL))("register").await("write", "k0", `"`+strings.Repeat("a", 60000)+`"`, "info etcdserver: mvcc: database space exceeded")
-	if notes := expectSetup(t, "ok", s.URL).Notes; !strings.Contains(fmt.Sprint(notes), "NOSPACE") {
-		t.Errorf("the notes %q lack the alarm", notes)
+
+	config := configOf(t, s.URL)
+	config.Guard = database.NewGuard(database.Load{Clients: 1}, func(error) {})
+	defer config.Guard.Close()
+	d, err := New(config)
+	if err == nil {
+		err = d.(database.Inspector).Inspect(t.Context(), []system.Endpoint{{Address: s.Address}})
+	}
+	if !errors.As(err, new(database.Misconfigured)) || !strings.Contains(err.Error(), "alarm:NOSPACE") {
+		t.Errorf("the inspection returns %v, want a refusal that names the alarm", err)
 	}
 }

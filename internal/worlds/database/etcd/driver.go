@@ -65,6 +65,16 @@ func variableOf(flag string) string {
 // such a flag, and has its variable.
 func tlsOf(config database.Config) (*tls.Config, map[string]string, error) {
 	params, flags := config.URL.DriverParams(), map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		if params.Get(name) == "" { // as in etcdctl, since an unset variable of a script must not turn TLS off
+			return nil, nil, fmt.Errorf("the parameter %s is empty: give it a value, or leave it out", name)
+		}
+	}
+	allowsPlain, err := strconv.ParseBool(cmp.Or(config.Getenv("ETCDCTL_INSECURE_TRANSPORT"), "true"))
+	if err != nil {
+		return nil, nil, errors.New("ETCDCTL_INSECURE_TRANSPORT must be true or false")
+	}
+	demanded := config.URL.TLS || len(params) > 0 || !allowsPlain
 	take := func(name string) string {
 		defer params.Del(name)
 		flags[name] = cmp.Or(params.Get(name), config.Getenv(variableOf(name)))
@@ -77,7 +87,7 @@ func tlsOf(config database.Config) (*tls.Config, map[string]string, error) {
 		return nil, nil, errors.New("the parameter insecure-skip-tls-verify, or ETCDCTL_INSECURE_SKIP_TLS_VERIFY, must be true or false")
 	case len(params) > 0:
 		return nil, nil, fmt.Errorf("etcd has no parameter %q: want cacert, cert, key, insecure-skip-tls-verify or reads", slices.Min(slices.Collect(maps.Keys(params))))
-	case !config.URL.TLS && !trustsAll && files == database.TLSFiles{}:
+	case !demanded && !trustsAll && files == database.TLSFiles{}:
 		return nil, nil, nil
 	}
 	settings, err := files.Load()
@@ -155,7 +165,9 @@ func (t *tenant) vetOnce(ctx context.Context) error {
 		return nil
 	}
 	_, err := t.driver.vet(ctx, t.endpoint)
-	guard.Refuse(err)
+	if errors.As(err, new(database.Misconfigured)) {
+		guard.Refuse(err)
+	}
 	return err
 }
 

@@ -32,6 +32,7 @@ func TestLoginComesFromTheURLOrTheVariables(t *testing.T) {
 		{"etcd://a@h", "c:d", "", `etcd's user "a" has no password`},
 		{"etcd://h?tls=1", "", "", `etcd has no parameter "tls"`},
 		{"etcd://h?insecure-skip-tls-verify=maybe", "", "", "the parameter insecure-skip-tls-verify"},
+		{"etcd://h?cacert=", "", "", "the parameter cacert is empty"},
 		{"etcd://h?cacert=missing.pem", "", "", "read the authority's certificate"},
 	} {
 		d, err := New(configOf(t, c.url, "ETCDCTL_USER", c.user, "ETCDCTL_PASSWORD", c.password))
@@ -127,6 +128,8 @@ func TestSetup(t *testing.T) {
 	expectSetup(t, `refuses the user "tester"`, "etcd://tester:mistaken@"+s.Address)
 	expectSetup(t, `refuses the user "nobody"`, "etcd://nobody:mistaken@"+s.Address)
 	expectSetup(t, "has no TLS", s.URL+"?insecure-skip-tls-verify=true")
+	expectSetup(t, "has no TLS", s.URL+"?insecure-skip-tls-verify=false")
+	expectSetup(t, "has no TLS", s.URL, "ETCDCTL_INSECURE_TRANSPORT", "false")
 	for _, right := range []string{"read", "write"} {
 		s.Admin("role grant-permission tester --prefix " + right + " team/")
 		expectSetup(t, "readwrite team/torture_,", s.URL+"/team")

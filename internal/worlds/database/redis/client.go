@@ -190,7 +190,10 @@ func (c *client) connect(ctx context.Context, via route) (l *link, err error) {
 	err = l.logIn(ctx, c.login)
 	if err == nil && c.Guard != nil && !c.Guard.Watches(l.address) { // it was down or unknown during the inspection
 		_, err = c.vet(ctx, l)
-		c.Guard.Refuse(err)
+		if errors.As(err, new(database.Misconfigured)) {
+			c.Guard.Refuse(err)
+			l.Close()
+		}
 	}
 	if !c.proxy && l.Err() == nil {
 		err = cmp.Or(err, l.identify(ctx)) // a Sentinel may answer although it has refused the login

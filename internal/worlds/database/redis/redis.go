@@ -52,6 +52,7 @@ func New(c database.Config) (database.Driver, error) {
 	given := c.URL.DriverParams()
 	for _, spelled := range slices.Sorted(maps.Keys(given)) {
 		name := cmp.Or(spellings[spelled], spelled)
+		earlier, repeated := d.params[name]
 		switch known := slices.Concat(tlsParams, sentinelParams, otherParams); {
 		case !slices.Contains(known, name):
 			return nil, fmt.Errorf("the client of Redis has no parameter %q: want reads, %s", name, strings.Join(known, ", "))
@@ -59,6 +60,10 @@ func New(c database.Config) (database.Driver, error) {
 			return nil, fmt.Errorf("the parameter %s needs TLS: begin the URL with rediss", spelled)
 		case slices.Contains(sentinelParams, name) && !c.URL.Sentinel:
 			return nil, fmt.Errorf("the parameter %s needs Sentinels: begin the URL with redis+sentinel", spelled)
+		case repeated && earlier != given.Get(spelled):
+			return nil, fmt.Errorf("the parameters %s and %s are one setting, but differ: leave one out", name, spelled)
+		case slices.Contains(tlsParams, name) && name != "insecure" && given.Get(spelled) == "":
+			return nil, fmt.Errorf("the parameter %s is empty: give it a value, or leave it out", spelled)
 		}
 		d.params[name] = given.Get(spelled)
 	}
@@ -96,15 +101,29 @@ func (d *driver) flag(name string) (bool, error) {
 // authority, since nodes advertise addresses that their certificates lack. The parameter sni demands a name.
 func (d *driver) loadTLS() (*tls.Config, error) {
 	config, err := database.TLSFiles{Authority: d.params["cacert"], Certificate: d.params["cert"], Key: d.params["key"]}.Load()
-	insecure, badFlag := d.flag("insecure")
-	if err := errors.Join(err, badFlag); err != nil {
+	insecure, mistake := d.trustsAll()
+	if err := errors.Join(err, mistake); err != nil {
 		return nil, err
 	}
-	config.InsecureSkipVerify = insecure || strings.TrimPrefix(strings.ToLower(d.params["ssl_cert_reqs"]), "cert_") == "none"
+	config.InsecureSkipVerify = insecure
 	if !config.InsecureSkipVerify && config.RootCAs != nil && d.params["sni"] == "" {
 		database.AcceptAnyName(config)
 	}
 	return config, nil
+}
+
+// trustsAll reports whether the parameters turn the verification of certificates off. They must agree on that.
+func (d *driver) trustsAll() (bool, error) {
+	insecure, err := d.flag("insecure")
+	demand, hasDemand := d.params["ssl_cert_reqs"]
+	if err != nil || !hasDemand {
+		return insecure, err
+	}
+	none := strings.TrimPrefix(strings.ToLower(demand), "cert_") == "none"
+	if _, hasFlag := d.params["insecure"]; hasFlag && insecure != none {
+		return false, errors.New("the parameters insecure and ssl_cert_reqs contradict each other: leave one out")
+	}
+	return none, nil
 }
 
 // Connect implements database.Driver.

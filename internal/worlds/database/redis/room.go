@@ -36,7 +36,7 @@ type growth struct{ stored, reply int64 }
 // growths has the growth of each workload whose data grows.
 var growths = map[string]growth{
 	"set": {80, 16}, "eventual-set": {80, 16}, "queue": {16, 0}, "watch": {32, 64},
-	"list-append": {keyBytes, 0}, "append": {keyBytes, 0}, "rw-register": {keyBytes, 0}, "long-fork": {keyBytes, 0},
+	"list-append": {48, 0}, "append": {48, 0}, "rw-register": {48, 0}, "long-fork": {keyBytes, 0},
 }
 
 // An info has the fields of a reply to INFO.

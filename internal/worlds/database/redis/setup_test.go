@@ -28,13 +28,17 @@ func misconfigured(t *testing.T, c *client, want string) {
 
 func TestBadParameters(t *testing.T) {
 	for url, want := range map[string]string{
-		"redis://h?timeout=1":           `no parameter "timeout"`,
-		"redis://h?ssl_ca_certs=a":      "ssl_ca_certs needs TLS",
-		"redis://h?sentinel_password=a": "needs Sentinels",
-		"redis://h/main":                "redis+sentinel://HOST/PRIMARY",
-		"redis+sentinel://h/main/x":     `"x" is no number`,
-		"rediss://h?cacert=absent.pem":  "absent.pem",
-		"rediss://h?insecure=perhaps":   "want true or false",
+		"redis://h?timeout=1":                          `no parameter "timeout"`,
+		"redis://h?ssl_ca_certs=a":                     "ssl_ca_certs needs TLS",
+		"redis://h?sentinel_password=a":                "needs Sentinels",
+		"redis://h/main":                               "redis+sentinel://HOST/PRIMARY",
+		"redis+sentinel://h/main/x":                    `"x" is no number`,
+		"rediss://h?cacert=absent.pem":                 "absent.pem",
+		"rediss://h?cacert=":                           "cacert is empty",
+		"rediss://h?cacert=a&ssl_ca_certs=b":           "one setting",
+		"rediss://h?insecure&ssl_cert_reqs=required":   "contradict",
+		"rediss://h?insecure=false&ssl_cert_reqs=none": "contradict",
+		"rediss://h?insecure=perhaps":                  "want true or false",
 	} {
 		if _, err := New(config(t, url)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", url, err, want)
@@ -67,10 +71,20 @@ func TestLogin(t *testing.T) {
 	must(t, at(t, "redis://:needless@"+s.Address, "set").Setup(t.Context(), 1))
 }
 
+func TestFailingDisk(t *testing.T) {
+	t.Parallel()
+	s := dbserver.Redis(t, dbserver.Options{})
+	must(t, os.RemoveAll(strings.Split(s.Admin("CONFIG GET dir"), `"`)[3]))
+	s.Admin("CONFIG SET save \"3600 1\"\nBGSAVE")
+	awaitOutput(t, s, "INFO persistence", "rdb_last_bgsave_status:err")
+	misconfigured(t, at(t, s.URL, "set"), "cannot write to its disk")
+}
+
 func TestSurvey(t *testing.T) {
 	t.Parallel()
 	s := dbserver.Redis(t, dbserver.Options{Args: []string{"--maxmemory", "100mb"}})
 	admin := "redis://:" + dbserver.RedisAdminPassword + "@" + s.Address
+	s.Admin("ACL SETUSER app -info")
 	for _, e := range []struct{ url, policy, workload, model, warning string }{
 		{admin, "allkeys-lru", "set", "strict-serializable", "evicts keys when it reaches maxmemory 100.00M"},
 		{admin, "volatile-lru", "lock", "strict-serializable", "volatile-lru"},
