@@ -23,7 +23,7 @@ import (
 const clientRateMax, rateMax = 5000, 30000
 
 // inspect returns the source of the run's clients, after a built-in client has found that the run harms no server. The servers
-// are then watched until w.endGuard, which must follow the end of the clients. It removes the data of a run that has lacked room.
+// are then watched until w.endGuard, which must follow the end of the clients.
 func (w *world) inspect(ctx context.Context, setting run.Setting) (system.Connect, error) {
 	s, m := *w.tr.System, w.tr.Manifest
 	var lacksRoom atomic.Bool
@@ -31,7 +31,7 @@ func (w *world) inspect(ctx context.Context, setting run.Setting) (system.Connec
 		lacksRoom.Store(true)
 		w.fail(err)
 	})
-	w.endGuard = sync.OnceFunc(func() {
+	w.unguard = sync.OnceFunc(func() {
 		guard.Close()
 		if lacksRoom.Load() {
 			makeRoom(s, m.FirstKey, setting)
@@ -56,6 +56,13 @@ func (w *world) inspect(ctx context.Context, setting run.Setting) (system.Connec
 		return nil, errors.Join(err, database.NoteNoData(setting.Dir))
 	}
 	return drivers.Source(d), nil
+}
+
+// endGuard stops watching the servers, and removes the data of a run that has lacked room.
+func (w *world) endGuard() {
+	if w.unguard != nil {
+		w.unguard()
+	}
 }
 
 // makeRoom removes the data of a run that has lacked room, although that run is not valid.

@@ -41,7 +41,7 @@ type world struct {
 	failed  atomic.Pointer[error] // the first error that ends the run
 	close   func() error
 
-	endGuard func() // see inspect
+	unguard func() // nil unless inspect has set it
 
 	silentSince sync.Map // by node: the time of its first final operation in a row without an answer
 	answered    sync.Map // by node: it has answered a final operation
