@@ -251,9 +251,6 @@ var hostVariables = map[Protocol][2]string{Postgres: {"PGHOST", "PGPORT"}, MySQL
 // Addresses returns each host of u as HOST:PORT. A missing part comes from the protocol's variables in getenv, or else
 // it is localhost or the usual port.
 func (u URL) Addresses(getenv func(string) string) (addresses []string, err error) {
-	if u.Protocol == Etcd && len(u.Hosts) == 0 && getenv("ETCDCTL_ENDPOINTS") != "" {
-		return nil, errors.New("the URL has no host, and torture does not read ETCDCTL_ENDPOINTS. List the members, as in etcd://etcd1,etcd2,etcd3")
-	}
 	variables := hostVariables[u.Protocol]
 	list := cmp.Or(strings.Join(u.Hosts, ","), getenv(variables[0]), "localhost")
 	hosts, err := hostsOf(list, cmp.Or(getenv(variables[1]), strconv.Itoa(u.Port())))

@@ -114,13 +114,6 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-func TestEndpointsOfEtcdctlDoNotLeadToLocalhost(t *testing.T) {
-	got, err := New(Etcd, false).Addresses(func(name string) string { return map[string]string{"ETCDCTL_ENDPOINTS": "e1:2379"}[name] })
-	if err == nil || !strings.Contains(err.Error(), "ETCDCTL_ENDPOINTS") {
-		t.Errorf("got %v and %v, want an error that names the variable", got, err)
-	}
-}
-
 func TestLevelOf(t *testing.T) {
 	for in, want := range map[string]Level{"READ COMMITTED": ReadCommitted, "REPEATABLE-READ": RepeatableRead, "read_uncommitted": ReadUncommitted, "snapshot": ""} {
 		if got := LevelOf(in); got != want {
