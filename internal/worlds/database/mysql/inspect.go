@@ -66,7 +66,8 @@ func (s *session) Inspect(ctx context.Context, _ string) (sqlclient.Standing, er
 		q.rows(ctx, sql, func(row []driver.Value) { shown[string(text(row[0]))] = string(text(row[1])) })
 	}
 	// MySQL shows the limits in the first statement, and its versions before 5.7 in the second.
-	if quota := hourlyQuota.FindString(q.fact(ctx, "SHOW CREATE USER CURRENT_USER()") + q.fact(ctx, "SHOW GRANTS")); quota != "" {
+	account := q.fact(ctx, "SHOW CREATE USER CURRENT_USER()") + q.fact(ctx, "SHOW GRANTS")
+	if quota := hourlyQuota.FindString(account); quota != "" {
 		return sqlclient.Standing{}, database.Misconfiguredf("the user has the limit %s. A run could use it up, and the server would then refuse "+
 			"all clients of that user for up to an hour. Name a user without limits per hour", quota)
 	}
@@ -83,7 +84,8 @@ func (s *session) Inspect(ctx context.Context, _ string) (sqlclient.Standing, er
 	if s.isGalera() && shown["wsrep_ready"] == "ON" {
 		standing.System = shown["wsrep_cluster_state_uuid"]
 	}
-	if !standing.MultiPrimary && standing.System == "" && q.mayHaveSource(ctx, shown) && q.onlyReplicated(ctx) {
+	stopped := !standing.MultiPrimary && standing.System == "" && q.mayHaveSource(ctx, shown) && q.onlyReplicated(ctx)
+	if stopped {
 		return standing, database.Misconfiguredf("the server seems to be a replica without read_only, since its transactions have come from another server. "+
 			"A write of its own could stop its replication. Name the primary instead. If this server has been promoted, run RESET REPLICA ALL there, and %s", seeReplication)
 	}

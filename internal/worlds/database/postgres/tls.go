@@ -39,7 +39,8 @@ func takeStrictness(settings map[string]string) (s strictness, err error) {
 	var knowsMin, knowsMax bool
 	s.minVersion, knowsMin = tlsVersions[strings.ToLower(take("ssl_min_protocol_version"))]
 	s.maxVersion, knowsMax = tlsVersions[strings.ToLower(take("ssl_max_protocol_version"))]
-	switch gss := take("gssencmode"); {
+	gss := take("gssencmode")
+	switch {
 	case !slices.Contains([]string{"", "disable", "prefer"}, gss):
 		return s, errors.New("gssencmode or PGGSSENCMODE demands GSSAPI, which torture lacks. Use TLS instead: gssencmode=disable&sslmode=verify-full")
 	case !knowsMin || !knowsMax:

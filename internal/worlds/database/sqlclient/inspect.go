@@ -155,7 +155,8 @@ func (n inspected) spare(clients int, nodes []inspected) (int, error) {
 	for _, limit := range slices.Sorted(maps.Keys(n.Free)) {
 		free := max(n.Free[limit], 0)
 		room := free * 3 / 4 / addresses
-		if spare = min(spare, room-clients); spare >= spareMin {
+		spare = min(spare, room-clients)
+		if spare >= spareMin {
 			continue
 		}
 		remedy := "Raise that limit"

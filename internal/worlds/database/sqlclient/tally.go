@@ -52,7 +52,8 @@ func openTally() *tally {
 
 // admit opens a session by login, unless that would exceed the limit. The session counts until its Close.
 func (t *tally) admit(ctx context.Context, login Login) (Session, error) {
-	if !t.take() {
+	err := t.take()
+	if err != nil {
 		return t.admitScout(ctx, login)
 	}
 	s, err := login(ctx)
@@ -80,8 +81,8 @@ func (t *tally) admitScout(ctx context.Context, login Login) (Session, error) {
 		return nil, err
 	}
 	err = t.recount(ctx, s)
-	if err == nil && !t.take() {
-		err = errNoConnection
+	if err == nil {
+		err = t.take()
 	}
 	if err != nil {
 		s.Close()
@@ -126,15 +127,15 @@ func (t *tally) backlogged() bool {
 	return t.abandoned >= t.waitingMax
 }
 
-// take counts a further open connection, and reports whether there was room for it. It leaves one for a scout.
-func (t *tally) take() bool {
+// take counts a further open connection, or returns errNoConnection. It leaves one for a scout.
+func (t *tally) take() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.open+t.abandoned >= t.limit-1 {
-		return false
+		return errNoConnection
 	}
 	t.open++
-	return true
+	return nil
 }
 
 func (t *tally) release() {
