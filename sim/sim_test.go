@@ -35,7 +35,7 @@ func (e *echo) Request(env *node.Env, r node.Request) {
 	}
 	switch r.F {
 	case "panic":
-		panic("as asked")
+		panic("as asked, with password=Zq81vKp02x")
 	case "write", "synced", "many":
 		for i := range map[string]int{"write": 5, "synced": 5, "many": 20}[r.F] {
 			env.Write(fmt.Sprintf("n/%03d.%d", n, i), n)
@@ -261,6 +261,9 @@ func TestPanicIsRecordedAndEndsTheNode(t *testing.T) {
 	}
 	if got := b.records("n1", "panic"); len(got) != 1 || !strings.Contains(got[0], `"sim.(*echo).Request (sim/sim_test.go:`) || strings.Contains(got[0], "0x") {
 		t.Errorf("panic records %v: want one that tells where, without addresses", got)
+	}
+	if got := strings.Join(b.records("n1", "panic"), ""); !strings.Contains(got, "as asked, with password=***") {
+		t.Errorf("the panic record is %s: want its message without the password", got)
 	}
 	if len(b.records("n1", "crash")) != 1 {
 		t.Error("a panic leaves a crash record")
