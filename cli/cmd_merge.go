@@ -57,7 +57,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 				return err
 			}
 			if page != "" {
-				err = failed(site.WriteHunt(page, r, a.limits))
+				err = failed(site.WriteHunt(page, r.WithoutDrillCommands(), a.limits))
 			}
 			err = errors.Join(err, a.printMerged(r))
 			a.suggest(a.next().AfterMerge(r))

@@ -45,8 +45,8 @@ func TestPassedOnFilesOmitTheCommandsOfADrill(t *testing.T) {
 			reporting("drill", slices.Concat(c.command, flags)...).Want(t, c.code, "Z.9q")
 			clitest.Run(t, "share", runs, copied).Want(t, clitest.ExitValid)
 			if c.command[0] == "hunt" {
-				merged := reporting("merge", "merge", runs)
-				clitest.Run(t, "merge", copied).Want(t, merged.Code)
+				reporting("merge", "merge", huntIn(t, runs), "--html", filepath.Join(public, "merge.html")).Want(t, c.code)
+				clitest.Run(t, "merge", huntIn(t, copied)).Want(t, c.code)
 			}
 			manifests, _ := filepath.Glob(filepath.Join(runs, "*", store.ManifestName))
 			if len(manifests) != 1 {
@@ -69,6 +69,15 @@ func TestPassedOnFilesOmitTheCommandsOfADrill(t *testing.T) {
 			}
 		})
 	}
+}
+
+// huntIn returns the folder of the only hunt in a store.
+func huntIn(t *testing.T, runs string) string {
+	folders, _ := filepath.Glob(filepath.Join(runs, store.HuntsName, "*"))
+	if len(folders) != 1 {
+		t.Fatalf("the store has the hunts %v", folders)
+	}
+	return folders[0]
 }
 
 func TestRefusedCommandIsOmitted(t *testing.T) {
