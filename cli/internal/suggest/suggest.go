@@ -167,7 +167,7 @@ func (p Program) AfterMerge(r hunts.Result) string {
 	if r.Verdict != checker.Valid || !hasWorld || needsMore {
 		return p.CommandLine("help", "merge")
 	}
-	return report.Plain(fmt.Sprintf("%s hunt %s--first %d --seeds %d --world %s", string(p), target, of.First+uint64(of.Seeds), of.Seeds, flags), 4000)
+	return report.Plain(string(p)+" "+shell.Simple(fmt.Sprintf("hunt %s--first %d --seeds %d --world %s", target, of.First+uint64(of.Seeds), of.Seeds, flags)), 4000)
 }
 
 // AfterFile returns the next command for the check of a file, whose command line is args.

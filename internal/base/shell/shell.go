@@ -3,6 +3,7 @@ package shell
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -39,6 +40,22 @@ func Word(s string) string {
 }
 
 func unprintable(r rune) bool { return !unicode.IsPrint(r) }
+
+// plainWords matches a line of words as Word and Assignments write them, in which secrets may be masked.
+var plainWords = regexp.MustCompile(`^(?:[-\w./,:=+@* ]|\\'|'[^'\pC]*'|\$'(?:[^'\\\pC]|\\[^\pC])*')*$`)
+
+// Simple returns a command line from a file as one simple command, in which a shell substitutes and redirects nothing.
+// A line of Words stays as it is.
+func Simple(line string) string {
+	if plainWords.MatchString(line) {
+		return line
+	}
+	words := strings.Fields(line)
+	for i, word := range words {
+		words[i] = Word(word)
+	}
+	return strings.Join(words, " ")
+}
 
 // Path returns the path of a file as a Word that no command takes for a flag. "-" stays as it is,
 // since it stands for standard input.

@@ -32,3 +32,18 @@ func TestPath(t *testing.T) {
 		}
 	}
 }
+
+func TestSimple(t *testing.T) {
+	own := "A=" + Word("it's $x") + " ./torture run --client " + Word("a | b") + " " + Word("new\nline's")
+	for line, want := range map[string]string{
+		own:                        own,
+		"torture run; touch x":     "torture 'run;' touch x",
+		"torture run $(touch x)":   "torture run '$(touch' 'x)'",
+		"torture run\ntouch x":     "torture run touch x",
+		`torture '\' ; touch x \'`: `torture ''\''\'\''' ';' touch x '\'\'''`,
+	} {
+		if got := Simple(line); got != want {
+			t.Errorf("Simple(%q) = %s, want %s", line, got, want)
+		}
+	}
+}

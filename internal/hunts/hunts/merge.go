@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/base/shell"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -92,6 +93,9 @@ func readRecord(path, program string) (*record, error) {
 		runs = filepath.Join(dir, "..", "..")
 	}
 	move := func(run, repeat *string) {
+		if repeat != nil { // the user will paste it, and the record may be somebody else's
+			*repeat = shell.Simple(*repeat)
+		}
 		if *run == "" {
 			return
 		}
@@ -115,6 +119,11 @@ func readRecord(path, program string) (*record, error) {
 		}
 		for i := range r.Tally.ByFault {
 			move(&r.Tally.ByFault[i].Run, &r.Tally.ByFault[i].Example.Repeat)
+		}
+		for _, reasons := range [][]hunt.Reason{r.Tally.WhyFailed, r.Tally.WhyUnknown, r.Tally.WhyVacuous, r.Tally.WhyUnproven} {
+			for i := range reasons {
+				reasons[i].Repeat = shell.Simple(reasons[i].Repeat)
+			}
 		}
 	}
 	return r, nil

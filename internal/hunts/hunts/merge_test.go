@@ -333,3 +333,28 @@ func TestStallOfASoak(t *testing.T) {
 		}
 	}
 }
+
+// A record may be somebody else's, and the user pastes the commands that merge prints.
+func TestCommandsOfARecordAreQuoted(t *testing.T) {
+	const command = "torture run raft; touch x"
+	dir := t.TempDir()
+	r, err := Begin(Settings{Seeds: 1}, Shard{1, 1}, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Judged(hunt.Seed{Verdict: checker.Invalid, Kinds: []string{"lost"}, Symptoms: []hunt.Symptom{{Anomaly: "lost"}}, Repeat: command})
+	r.record.Tally = &hunt.Tally{Seeds: 1, Invalid: 1, WhyUnknown: []hunt.Reason{{Repeat: command}}}
+	err = r.save()
+	if err != nil {
+		t.Fatal(err)
+	}
+	read, err := readRecord(r.record.path, "torture")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range []string{read.Sightings[0].Repeat, read.Tally.WhyUnknown[0].Repeat} {
+		if want := "torture run 'raft;' touch x"; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
