@@ -10,9 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/worlds/database"
 )
 
 // field returns a number in the reply to INFO.
@@ -105,17 +109,44 @@ func TestUnrelatedServersAreRefused(t *testing.T) {
 	runAt(t, a.URL+","+b.Address).Want(t, clitest.ExitFailed, "not one system", a.Address, b.Address)
 }
 
+// fillEtcd writes another user's data until that many bytes of the store are in use. Its values are small, since a
+// large one leaves many free pages.
+func fillEtcd(t *testing.T, s dbserver.Server, authority *dbserver.Authority, bytes int64) {
+	t.Helper()
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	secure, err := database.TLSFiles{Authority: authority.Root}.Load()
+	must(nil, err)
+	etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{s.Address}, TLS: secure, Username: "root", Password: "root"})
+	must(nil, err)
+	defer etcd.Close()
+	var puts []clientv3.Op
+	for i := range 100 {
+		puts = append(puts, clientv3.OpPut(fmt.Sprint("filler", i), strings.Repeat("x", 1000)))
+	}
+	member := pb.NewMaintenanceClient(etcd.ActiveConnection())
+	for inUse := int64(0); inUse < bytes; {
+		must(etcd.Txn(t.Context()).Then(puts...).Commit())
+		must(member.Hash(t.Context(), &pb.HashRequest{})) // it commits the store, whose size lags until then
+		status, err := member.Status(t.Context(), &pb.StatusRequest{})
+		must(nil, err)
+		inUse = status.DbSizeInUse
+	}
+}
+
 func TestRunKeepsWithinTheQuotaOfEtcd(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "a server that starts slowly")
-	s := dbserver.Etcd(t, dbserver.Options{Authority: dbserver.NewAuthority(t), Args: []string{"--quota-backend-bytes", "6000000"}})
+	authority := dbserver.NewAuthority(t)
+	s := dbserver.Etcd(t, dbserver.Options{Authority: authority, Args: []string{"--quota-backend-bytes", "6000000"}})
 	runAt(t, s.URL, "--time-limit", "1h").Want(t, clitest.ExitFailed, "lacks the room", "6000 kB", "NOSPACE")
 
 	run := startLoad(t, s.URL)
-	size := regexp.MustCompile(`"dbSize":(\d+)`)
-	for used := 0; used < 5_450_000; used, _ = strconv.Atoi(size.FindStringSubmatch(s.Admin("endpoint status -w json"))[1]) {
-		s.Admin("put filler " + strings.Repeat("x", min(120_000, 10_000+(5_450_000-used)/8)))
-	}
+	fillEtcd(t, s, authority, 5_450_000) // less than a tenth of the quota remains
 	wantEndForRoom(t, run.Wait(t))
 	if left := s.Admin("alarm list") + s.Admin("get --prefix torture_ --keys-only"); left != "" {
 		t.Errorf("the run has left %s", left)

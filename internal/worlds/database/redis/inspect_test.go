@@ -121,6 +121,18 @@ func TestServerThatTheInspectionHasMissed(t *testing.T) {
 	misconfigured(t, c, "lacks the room")
 }
 
+func TestRemovalByScripts(t *testing.T) {
+	t.Parallel()
+	s := inspectable(t)
+	s.Admin("SET torture_12:{k0} 1")
+	c := at(t, s.URL+"?proxy=true", "register")
+	expect(t, c, "write k0 1 → ok 1", "write k1 1 → ok 1")
+	must(t, c.Remove(t.Context()))
+	if keys := s.Admin("KEYS *"); keys != `1) "torture_12:{k0}"` {
+		t.Errorf("the server has the keys %s, want only that of another run", keys)
+	}
+}
+
 func TestConnectionsAreLimited(t *testing.T) {
 	t.Parallel()
 	s := inspectable(t, "--maxclients", "10")

@@ -163,6 +163,9 @@ func (d *driver) Removal() string {
 	}
 	hosts := d.hosts()
 	servers, hint := strings.Join(hosts, " "), "in a cluster, list all primaries"
+	if d.proxy {
+		hint = "list the servers behind the proxy in its place"
+	}
 	if d.URL.Sentinel {
 		question := cmp.Or(option("get-master-addr-by-name", d.primary), "masters | sed -n '4p;6p'")
 		ask := cli + option(" --user", d.sentinelLogin.user) + " -u redis://" + hosts[0] + " sentinel " + question

@@ -3,7 +3,6 @@ package redis
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"slices"
 	"strconv"
@@ -63,11 +62,19 @@ func (i info) isWritableReplica() bool { return i["role"] == "slave" && i["slave
 
 // A backend is a server with data. Only a proxy has several behind one address.
 type backend struct {
-	ask command // gets its info
+	key string // one that the proxy sends to this server; "": there is no proxy
 	info
 }
 
-func (b backend) isBehindProxy() bool { return b.ask[0] == "EVAL" }
+func (b backend) isBehindProxy() bool { return b.key != "" }
+
+// askInfo returns the command to which b answers with its info.
+func (b backend) askInfo() command {
+	if b.isBehindProxy() {
+		return command{"EVAL", infoScript, 1, b.key}
+	}
+	return command{"INFO"}
+}
 
 // vet returns the servers behind l, and has them watched from now on. It returns a Misconfigured error if the run could harm
 // one. It must directly follow the login, since each further command takes memory that a full server frees by eviction.
@@ -90,46 +97,32 @@ func (d *driver) vet(ctx context.Context, l *link) ([]backend, error) {
 // backendsOf returns the servers behind l, if each admits the run.
 func (d *driver) backendsOf(ctx context.Context, l *link) ([]backend, error) {
 	if d.proxy {
-		return d.behindProxy(ctx, l)
+		return d.admitProxy(ctx, l)
 	}
 	reply, err := l.call(ctx, "INFO")
 	if says(err, unknownCommand) {
-		return d.behindProxy(ctx, l)
+		return d.admitProxy(ctx, l)
 	}
 	if err != nil {
 		return nil, err
 	}
-	own := backend{command{"INFO"}, infoIn(reply)}
+	own := backend{info: infoIn(reply)}
 	if own.isWritableReplica() {
 		d.writableReplicas.Store(true)
 	}
 	return []backend{own}, cmp.Or(d.admitMemory(l.address, own.info), d.admitConnections(l.address, own.info))
 }
 
-// behindProxy returns the servers behind a proxy, if each admits the run. A proxy lacks INFO, but forwards a script to the
-// server of its key. So random keys lead to all servers in the end.
-func (d *driver) behindProxy(ctx context.Context, l *link) (backends []backend, err error) {
-	const triesPerServer = 10 // a further server of the same weight is then missed less than once in 100 times
-	for tries := 0; tries <= triesPerServer*len(backends); tries++ {
-		ask := command{"EVAL", "return redis.call('INFO')", 1, d.prefix() + "{" + rand.Text() + "}"}
-		reply, err := l.call(ctx, ask...)
-		if err != nil {
-			return nil, err
+// admitProxy returns the servers behind a proxy, if each admits the run.
+func (d *driver) admitProxy(ctx context.Context, l *link) (backends []backend, err error) {
+	err = d.behindProxy(ctx, l, func(b backend) error {
+		if b.isWritableReplica() {
+			return database.Misconfiguredf("the proxy %s leads to a replica that accepts writes, which would stay there. Let it lead only to primaries", l.address)
 		}
-		found := backend{ask, infoIn(reply)}
-		if slices.ContainsFunc(backends, func(b backend) bool { return b.info["run_id"] == found.info["run_id"] }) {
-			continue
-		}
-		if found.isWritableReplica() {
-			return nil, database.Misconfiguredf("the proxy %s leads to a replica that accepts writes, which would stay there. Let it lead only to primaries", l.address)
-		}
-		err = d.admitMemory(l.address, found.info)
-		if err != nil {
-			return nil, err
-		}
-		backends, tries = append(backends, found), 0
-	}
-	return backends, nil
+		backends = append(backends, b)
+		return d.admitMemory(l.address, b.info)
+	})
+	return backends, err
 }
 
 // admitMemory returns a Misconfigured error unless the run fits into a server. That goes for a replica too, which a
@@ -238,7 +231,7 @@ func (w *watcher) Look(ctx context.Context) (err error) {
 
 // lookAt also looks for evictions, since the memory may have peaked between two looks, and some products hide their limit.
 func (w *watcher) lookAt(ctx context.Context, b backend) error {
-	reply, err := w.link.call(ctx, b.ask...)
+	reply, err := w.link.call(ctx, b.askInfo()...)
 	if err != nil {
 		return err
 	}

@@ -132,7 +132,6 @@ func (c *client) takeSurvey(ctx context.Context, l *link) error {
 		}
 	}
 	if l.askRole == nil {
-		note("If the proxy lacks the command SCAN, torture cannot remove its keys")
 		return nil
 	}
 	return c.atPrimaries(ctx, func(l *link) error {
@@ -147,6 +146,9 @@ func (c *client) Survey() database.Survey { return c.survey }
 // Remove scans each primary for the run's keys, and deletes them.
 func (c *client) Remove(ctx context.Context) error {
 	return c.atPrimaries(ctx, func(l *link) error {
+		if l.askRole == nil {
+			return c.removeBehindProxy(ctx, l)
+		}
 		for cursor := "0"; ; {
 			reply, err := l.call(ctx, "SCAN", cursor, "MATCH", c.prefix()+"*", "COUNT", 1000)
 			if err != nil {
