@@ -84,6 +84,8 @@ unsynced changes to one file that a power loss can undo | {docker/internal/volat
 length of a secret that is masked wherever it occurs, in bytes | at least {internal/data/secret/names.go valueMin} | A shorter one is masked only after its name.
 size of a configuration file in which secrets are found; size of a compose file's secret | {internal/data/secret/config.go ConfigMax bytes}; {system/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
 compressed size of the Kubernetes Secret of a hunt | {internal/hunts/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
+connections of a run to a running PostgreSQL or MySQL, beyond one for each client | {internal/worlds/database/sqlclient/tally.go spareMax} | Operations fail until a connection ends.
+the same at Redis or etcd, beyond those that the clients need | {internal/worlds/database/connections.go SpareConnections} | Operations fail until a connection ends.
 rounds that 'hunt --at' keeps for each workload and result | {internal/hunts/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
 faults
 duration of the command of '--fault' or '--heal' | {internal/faults/drill/drill.go commandMinutes} minutes, or '--time-limit' if that is longer | The command is killed, and the run has no verdict.
@@ -100,7 +102,7 @@ size of a node's data, with '--nemesis corrupt' | {docker/internal/damage/snapsh
 processes of a real system's node in which a clock fault is verified | {docker/internal/vdso/keeper_linux_amd64.go readMax} | The clocks of further processes are shifted, but not read.
 checkers
 configurations that a linearizability search visits, plus {checker/linear/budget.go budgetPerCall} per operation | {checker/linear/budget.go budgetBase} | The verdict is UNKNOWN. '--option budget' raises the limit.
-passes over the history by other searches (the default of '--option budget') | {checker/txn/check.go budgetDefault} | The verdict is UNKNOWN, or VALID without a proof.
+passes over the history by other searches (the default of '--option budget') | {checker/txn/check.go budgetDefault} | The verdict is UNKNOWN.
 sum of all additions to a counter | 2⁶¹ | The verdict is UNKNOWN.
 results
 anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are counted, and permits and excuses see them.

@@ -18,11 +18,11 @@ const RedisAdminPassword = "the-password-of-the-administrator"
 // redisPassword is the same at all servers, so that one login serves replicas and clusters.
 var redisPassword = rand.Text()
 
-// Redis starts a server without persistence. Its user app may use only torture's keys, and no dangerous command.
+// Redis starts a server without persistence. Its user app may use only torture's keys, and no dangerous command but INFO.
 // Admin takes a line of redis-cli.
 func Redis(t testing.TB, o Options) Server {
 	t.Helper()
-	return startRedis(t, o, fmt.Sprintf("save \"\"\nmasterauth %s\nrepl-diskless-sync-delay 0\nuser app on >%s ~torture_* +@all -@dangerous -@admin\n", RedisAdminPassword, redisPassword))
+	return startRedis(t, o, fmt.Sprintf("save \"\"\nmasterauth %s\nrepl-diskless-sync-delay 0\nuser app on >%s ~torture_* +@all -@dangerous -@admin +info\n", RedisAdminPassword, redisPassword))
 }
 
 // RedisSentinel starts a Sentinel that monitors the server at primary by the name main. It needs no other
