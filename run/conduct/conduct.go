@@ -81,7 +81,7 @@ var ErrNotJudged = errors.New("the run was interrupted before its history was ch
 // the world removed in any case. If same is not nil, the run must repeat that history. An
 // error is torture's own failure or ErrNotJudged; there may be an outcome with it.
 //
-// Do executes whatever tr names, and remembers it as given by the user: see Admit.
+// Do starts the commands and containers of tr unasked, and remembers them as given by the user: see Admit.
 func (c *Conductor) Do(ctx context.Context, tr *run.Trial, same *Identity) (*Outcome, error) {
 	secrets := secretsOf(tr)
 	o, err := c.do(ctx, tr, same, secrets)

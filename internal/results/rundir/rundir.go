@@ -1,4 +1,4 @@
-// Package rundir tells whether a path lies in the directory of a stored run.
+// Package rundir finds the stored run in whose directory a path lies.
 package rundir
 
 import (

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 	"github.com/torture-harness/torture/internal/worlds/programs"
@@ -146,8 +147,11 @@ func decisive(s system.System, dirOf directory) (system.System, error) {
 	return s, nil
 }
 
-// withDigests returns n with a digest in place of the content of each file.
+// withDigests returns n with a digest in place of the content of each file. Its raw JSON has the escapes of a stored run.
 func withDigests(n system.Node) system.Node {
+	if n.Engine != nil {
+		n.Engine = histories.Encode(n.Engine)
+	}
 	n.Files = slices.Clone(n.Files)
 	for i, f := range n.Files {
 		if f.Content != "" {

@@ -1,11 +1,13 @@
 package trust
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
@@ -101,5 +103,27 @@ func TestDrawnSettingsShareADigest(t *testing.T) {
 	own := trial(t, "2", unchanged)
 	if !stored(t, own).Trusted() || own.System.Nodes[0].Image.ID != imageID {
 		t.Error("the user's own run has lost its recorded image")
+	}
+}
+
+// Saving and loading a declaration must not change its digest.
+func TestOwnRunIsTrustedAfterSaving(t *testing.T) {
+	t.Setenv(EnvState, t.TempDir())
+	given, dir := trial(t, "1", func(n *system.Node) {
+		n.Engine, n.Entrypoint, n.Ports = []byte(`{"Sysctls": {"a": "<&>"}}`), []string{}, []uint16{}
+		n.Env, n.Files = []string{"DB_PASSWORD=Zq81vKp02x"}, append(n.Files, system.File{Path: "/binary", Content: "\xff"}, system.File{Path: "/empty/"})
+	}), t.TempDir()
+	r, err := Given(builtin(), given)
+	err = errors.Join(err, r.Remember(), realsystem.Save(store.Dir(dir), given.System))
+	target, unread := realsystem.Target(builtin(), dir, given.Manifest)
+	if err != nil || unread != nil {
+		t.Fatal(err, unread)
+	}
+	loaded, err := run.NewTrial(target, given.Manifest, nil, given.Place)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := stored(t, loaded); !r.Trusted() {
+		t.Errorf("it asks for %q", r.Lines())
 	}
 }
