@@ -37,11 +37,11 @@ var (
 		head: regexp.MustCompile(`^<\?xml .*\n<testsuites name="torture `)}
 	Summary = &Kind{name: "a summary of torture", streams: true, appends: true,
 		head: regexp.MustCompile(`^### [A-Z]+: torture `)}
-	Tables = &Kind{name: "a page of torture bench", streams: true, appends: true,
+	Tables = &Kind{name: "a page that bench has written", streams: true, appends: true,
 		head: regexp.MustCompile(`^# What the patterns cost\n`)}
 	Page   = &Kind{name: "an HTML report of torture", streams: true, head: pageHead}
 	Report = &Kind{name: Page.name, head: pageHead}
-	Result = &Kind{name: "a result of torture check",
+	Result = &Kind{name: "a result that check has written",
 		head: regexp.MustCompile(`^\{\n  "checker": .*\n  "verdict": |^\{\n  "verdict": `)}
 	Drawing = &Kind{name: "a drawing of torture",
 		head: regexp.MustCompile(`^digraph ".*" \{\n\tnode \[shape=box\]\n|(?is:^\s*<!doctype html>.{0,200}<head>\n<meta http-equiv="Content-Security-Policy" content="default-src 'none'; )`)}
