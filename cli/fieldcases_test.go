@@ -60,6 +60,24 @@ var fieldWords = []struct {
 	{"413-only-reads-of-nothing.edn", -1, []string{"only read"}},
 }
 
+// blindCases are the files in which no operation could have shown a violation, although their rows accept the exit
+// code 0. Most have a single write, and test a format. They must be vacuous instead.
+var blindCases = []string{
+	"70-crlf.edn",
+	"71-bom.edn",
+	"72-crlf.jsonl",
+	"74-pretty.json",
+	"75-array-pretty.json",
+	"77-index-minus-one.edn",
+	"78-op-records.edn",
+	"80-nemesis-sets-and-maps.edn",
+	"90-gzip.edn.gz",
+	"98-jepsen-store/latest",
+	"104-blank-lines-and-comments.edn",
+	"105-torn-last-line.jsonl",
+	"218-semaphore-third-permit.edn check FILE --checker linearizable --model semaphore --option permits=3",
+}
+
 // TestFieldCases requires a correct exit code for every field case.
 func TestFieldCases(t *testing.T) {
 	folders := filepath.SplitList(os.Getenv(fieldCasesVar))
@@ -71,6 +89,9 @@ func TestFieldCases(t *testing.T) {
 		cases = append(cases, readFieldCases(t, folder)...)
 	}
 	for _, c := range cases {
+		if slices.Contains(blindCases, c.name) {
+			c.accept, c.why = []string{fmt.Sprint(exitVacuous)}, "no operation could have shown a violation"
+		}
 		t.Run(c.name, func(t *testing.T) {
 			d := do(t, append(c.args, "--store", t.TempDir())...)
 			if wrong := c.wrong(d); wrong != "" {

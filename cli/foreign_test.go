@@ -72,5 +72,5 @@ func TestCheckOfAPipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	go os.WriteFile(path, []byte(`{"process":0,"type":"invoke","f":"write","value":1}`+"\n"+`{"process":0,"type":"ok","f":"write"}`+"\n"), 0)
-	do(t, "check", path, "--checker", "linearizable").Want(t, exitValid)
+	do(t, "check", path, "--checker", "linearizable").Want(t, exitVacuous, "1 operation: 1 ok")
 }

@@ -56,7 +56,7 @@ func TestLimitFlags(t *testing.T) {
 	file := clitest.Write(t, "h.jsonl", `{"process":0,"type":"invoke","f":"write","value":1`+strings.Repeat(" ", 2000)+"}\n"+`{"process":0,"type":"ok","f":"write"}`+"\n")
 	check := []string{"check", file, "--checker", "linearizable", "--store", t.TempDir()}
 	do(t, append(check, "--max-record", "1kB")...).Want(t, exitUsage, file+":1: the line is longer than 1024 bytes: raise the limit with --max-record")
-	do(t, append(check, "--max-record", "1MB")...).Want(t, exitValid)
+	do(t, append(check, "--max-record", "1MB")...).Want(t, exitVacuous, "1 operation: 1 ok")
 	do(t, append(check, "--max-record", "2GB")...).Want(t, exitUsage, "want a size from 1 to 1GB, such as 64MB")
 	do(t, append(check, "--max-ratio", "-1")...).Want(t, exitUsage, "--max-ratio")
 	out := filepath.Join(t.TempDir(), "out.edn")

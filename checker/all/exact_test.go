@@ -26,16 +26,14 @@ func TestLawIncompleteCheckIsUnknown(t *testing.T) {
 	scattered = call(scattered, histories.Op{Type: histories.OK, F: "add", Value: checkertest.Raw("1")})
 	scattered = call(scattered, histories.Op{Type: histories.OK, F: "read", Value: checkertest.Raw("1"), Final: true})
 
-	// Many concurrent writes of one key. The last read is stale, so strict serializability does not hold.
+	// Many concurrent writes of one key. They lose updates, so no stronger model holds.
 	var crowd []histories.Op
 	for _, phase := range []histories.Type{histories.Invoke, histories.OK} {
 		for i := range 70 {
-			crowd = append(crowd, histories.Op{Process: histories.Process(i), Type: phase, F: "txn", Value: checkertest.Raw(`[["w",1,%d]]`, i)})
+			crowd = append(crowd, histories.Op{Process: histories.Process(i), Type: phase, F: "txn", Value: checkertest.Raw(`[["r",1,null],["w",1,%d]]`, i)})
 		}
 	}
 	crowd = call(crowd, histories.Op{Type: histories.OK, F: "txn", Value: checkertest.Raw(`[["r",1,69]]`)})
-	crowd = call(crowd, histories.Op{Process: 1, Type: histories.OK, F: "txn", Value: checkertest.Raw(`[["w",3,1]]`)})
-	crowd = call(crowd, histories.Op{Type: histories.OK, F: "txn", Value: checkertest.Raw(`[["r",3,null]]`)})
 
 	const skew = `0 txn [["r",1,null],["%[1]s",2,1]]; 1 txn [["r",2,null],["%[1]s",1,1]]`
 	const overlapping = `0 txn [["w",1,1]]; 0 txn [["r",1,1],["r",2,null]]; 0 txn [["r",1,1],["r",2,null]]; 0 txn [["r",2,null],["r",3,null]]`

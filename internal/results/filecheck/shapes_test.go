@@ -127,7 +127,7 @@ func TestShapesAndHints(t *testing.T) {
 		{"", `add 1; members null []`, "refused invalid", "--rename members=final-read"},
 		{"", `frobnicate 1`, "refused", "no known workload"},
 		{"--checker versioned-register", `put 5 [5,1]; read null [5,1]`, "valid", ""},
-		{"--checker versioned-register", `write 5 [5,1]; get null [5,1]`, "unknown valid valid", "--rename get=read"},
+		{"--checker versioned-register", `write 5 [5,1]; write 6 [6,2]; get null [6,2]`, "unknown valid valid", "--rename get=read"},
 		{"", `write 1; sync null; compact 7 "done"; setup null; read null 1`, "valid", ""},
 		{"--checker bank", `read null [2,0]; rejoin null; read null [1,0]`, "invalid", "wrong-total"},
 		{register, `setup 5; read null 5`, "unknown valid invalid", `"setup"`},
@@ -227,7 +227,7 @@ func TestShapesAndHints(t *testing.T) {
 		{"--checker session", `write 1 >version=1 +session="a"; write 2 >version=2 +session="a"; 1 read null 1 >version=1 +session="a"`, "invalid", "read-your-writes"},
 		{"--checker session", `write 1 >version=1 +session="a"; write 2 >version=2 +session="a"; read null 1 >version=1 +session="b"`, "valid", ""},
 		{register, `write null +name=1; read null >name=2`, "unknown invalid", "--rename name=value"},
-		{register, `read null`, "unknown", "no successful call has a value"},
+		{register, `write null; read null`, "unknown", "no successful call has a value"},
 		{set, `add null 1; read null [1]`, "unknown", "no add is invoked with a value"},
 		{register, `write 1; read null >result=1`, "unknown valid invalid", "--rename result=value"},
 		{set, `add 1; read null "ok" >rows=[]`, "unknown invalid", "--rename rows=value"},
@@ -338,7 +338,7 @@ func TestShapesAndHints(t *testing.T) {
 		{queue, `enqueue 1; dequeue null 1; dequeue null []; drain null []`, "unknown", "want no batches"},
 		{"--checker dirty-reads", `write! 1; write 2; read null 2; read null {"v":1}`, "unknown invalid", "--rename v=value"},
 		{"--checker bank", transfer + `read null {"0":3,"1":7,"ts":1}; read null {"0":3,"1":7,"ts":2}`, "unknown valid", "--rename ts="},
-		{register + " --model multi-register", `txn [["w","x",1]] +key=1; txn [["r","x",null]] +key=2`, "valid", ""},
+		{register + " --model multi-register", `txn [["w","x",1]] +key=1; txn [["r","x",null]] +key=2; txn [["r","x",1]] +key=1`, "valid", ""},
 
 		// A strange value among ordinary ones is an anomaly.
 		{register, `write 1; read null "garbage"`, "invalid", "nobody wrote"},
@@ -376,13 +376,13 @@ func TestShapesAndHints(t *testing.T) {
 		{"--checker list-append", `txn [["append",1,1]]; txn [["r",1,[0,1]]]`, "invalid valid", "init=[0]"},
 		{"--checker list-append --option init=[0]", `txn [["append",1,1]]; txn [["r",1,[0]]]`, "invalid", "G-single"},
 		{"--checker list-append --option init=[0]", `txn [["append",1,1]]; txn [["r",1,[1]]]`, "invalid", "does not begin with the initial elements [0]"},
-		{register + " --model multi-register --option init=0", `txn [["r","x",0],["r","y",0]]`, "valid", ""},
+		{register + " --model multi-register --option init=0", `txn [["r","x",0],["r","y",0],["w","x",1]]`, "valid", ""},
 		{register, `read null 7 +key=1; read null 8 +key=2`, "invalid", ""},
 
 		// The flag itself.
 		{"--rename fetch=r --rename :store=w", `txn [["store",1,1]]; txn [["fetch",1,null]] [["fetch",1,1]]`, "valid", ""},
 		{"--rename op=f", `x 1 +op="write"; x null 2 +op="read"`, "invalid", "nobody wrote"},
-		{"--rename data=value", `write null +data=["a",1]; read null +data=["b",null]`, "valid", ""},
+		{"--rename data=value", `write null +data=["a",1]; read null +data=["b",null]; read null +data=["a",1]`, "valid", ""},
 		{"--checker bank --rename get-all=read --rename balance=value --option total=5", `get-all null {"balance":[1,3],"version":[1,1]}`, "invalid", "wrong-total"},
 		{"--rename raed=read", `write 1`, "refused", `no op has an operation or a field called "raed"`},
 		{"--rename a=b --rename a=c", `write 1`, "refused", "contradict"},
