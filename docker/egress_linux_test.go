@@ -72,6 +72,14 @@ func (s *hostService) note(caller net.Addr) {
 	s.callers = append(s.callers, caller.Network()+" "+caller.String())
 }
 
+func (s *hostService) wantNoCaller(t *testing.T) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.callers != nil {
+		t.Errorf("%s was reached by %v", s.address, s.callers)
+	}
+}
+
 func (s *hostService) port() string { return s.address[strings.Index(s.address, ":"):] }
 
 // attempts returns the inspector's actions that call the services by TCP and by UDP.
@@ -107,8 +115,18 @@ func otherBridge(t *testing.T) string {
 // TestEgress sends packets only to its own listeners, on its own bridges.
 func TestEgress(t *testing.T) {
 	needsEngine(t)
-	image := inspectorImage(t)
-	subnet, other := fmt.Sprintf("10.232.%d.", os.Getpid()%256), otherBridge(t)
+	image, other := inspectorImage(t), otherBridge(t)
+	for name, test := range map[string]func(*testing.T, system.Image, string){"containers": testEgressOfContainers, "failed starts": testEgressAtStart} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, image, other)
+		})
+	}
+}
+
+// The roles open and helper may reach two services of the host, and no role may reach two others. other is a result of otherBridge.
+func testEgressOfContainers(t *testing.T, image system.Image, other string) {
+	subnet := fmt.Sprintf("10.232.%d.", os.Getpid()%256)
 	gateway, routed := listenOnHost(t, subnet+"1"), listenOnHost(t, other)
 	never := []*hostService{listenOnHost(t, subnet+"1"), listenOnHost(t, other)}
 	allowed := attempts(gateway, routed)
@@ -165,11 +183,7 @@ func TestEgress(t *testing.T) {
 		}
 	}
 	for _, s := range never {
-		s.mu.Lock()
-		if s.callers != nil {
-			t.Errorf("%s was reached by %v", s.address, s.callers)
-		}
-		s.mu.Unlock()
+		s.wantNoCaller(t)
 	}
 	var notes string
 	for text := range said.Range {
@@ -197,17 +211,23 @@ func wantEcho(t *testing.T, address string) {
 	}
 }
 
-// A system does not start if its containers cannot be kept within the run.
-func TestEgressFailsClosed(t *testing.T) {
-	needsEngine(t)
-	cfg := inspectors(t, inspectorImage(t), system.System{Nodes: []system.Node{{Role: "app"}}})
-	cfg.Sabotage = Powerless
-	w, err := New(t.Context(), cfg)
-	if err == nil {
-		w.Close()
+// A node that ends after a blocked connection has the remedy in its error. Without a firewall, no node starts.
+func testEgressAtStart(t *testing.T, image system.Image, other string) {
+	service := listenOnHost(t, other)
+	for sabotage, want := range map[Sabotage]string{
+		"":        `x-torture: {allow-egress: ["` + service.address + `"]}`,
+		Powerless: "cannot keep the container from the host",
+	} {
+		cfg := inspectors(t, image, system.System{Nodes: []system.Node{{Role: "app"}}})
+		cfg.Sabotage, cfg.Foreign.System.Nodes[0].Command = sabotage, attempts(service)
+		w, err := New(t.Context(), cfg)
+		if err == nil {
+			w.Close()
+		}
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the start has the error %v, want %s", err, want)
+		}
+		leftovers(t, cfg.RunID)
 	}
-	if !strings.Contains(fmt.Sprint(err), "cannot keep the container from the host") {
-		t.Errorf("without a firewall, the start has the error %v", err)
-	}
-	leftovers(t, cfg.RunID)
+	service.wantNoCaller(t)
 }
