@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/logevent"
 )
 
@@ -51,14 +50,6 @@ func (s System) Validate() error {
 		n := *s.Client.In
 		n.Name = "of the clients"
 		report("container", n, nil)
-	}
-	for _, role := range slices.Sorted(maps.Keys(s.Egress)) {
-		for _, address := range s.Egress[role] {
-			_, err := egress.Parse(address)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("the egress of %s has %q: want %w", role, address, err))
-			}
-		}
 	}
 	return errors.Join(errs...)
 }

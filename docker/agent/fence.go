@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/torture-harness/torture/docker/internal/control"
-	"github.com/torture-harness/torture/internal/data/egress"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 )
 
 const (

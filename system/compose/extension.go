@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/data/egress"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"
 )

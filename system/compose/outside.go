@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 	"github.com/torture-harness/torture/internal/worlds/outside"
 	"github.com/torture-harness/torture/internal/worlds/treat"
 	"github.com/torture-harness/torture/system"

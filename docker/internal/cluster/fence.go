@@ -11,19 +11,20 @@ import (
 	"sync"
 
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/network"
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/internal/data/egress"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 )
 
 // fences keep the containers from the host and from other machines. A fence consists of firewall rules in a container's
 // network namespace. The agent that owns the namespace raises it before the container first starts.
 type fences struct {
 	cl *Cluster
-	// Networks.createAll sets these.
+	// survey sets these.
 	subnets []netip.Prefix
 	host    []netip.Addr // the addresses of the engine's machine within subnets
 
@@ -176,6 +177,34 @@ func (fs *fences) report() (messages []string) {
 	}
 	clear(fs.blocked)
 	return messages
+}
+
+// survey reads the addresses of the run's networks, which the engine may have chosen.
+func (fs *fences) survey(ctx context.Context) error {
+	interfaces, err := net.InterfaceAddrs()
+	if err != nil {
+		return fmt.Errorf("list the addresses of this machine: %w", err)
+	}
+	var own []netip.Addr
+	for _, i := range interfaces {
+		prefix, _ := netip.ParsePrefix(i.String()) // an invalid address is in no subnet
+		own = append(own, prefix.Addr())
+	}
+	for _, n := range engine.Networks(fs.cl.System()) {
+		name := fs.cl.Networks.name(n.Name)
+		created, err := fs.cl.Engine.NetworkInspect(ctx, name, network.InspectOptions{})
+		if err != nil {
+			return fmt.Errorf("inspect docker network %s: %w", name, err)
+		}
+		for _, config := range created.IPAM.Config {
+			subnet, _ := netip.ParsePrefix(config.Subnet)
+			gateway, _ := netip.ParseAddr(config.Gateway)
+			if subnet.Addr().Is4() {
+				fs.addNetwork(subnet, gateway, own)
+			}
+		}
+	}
+	return nil
 }
 
 // addNetwork adds a subnet of the run. gateway may be invalid, and own are the addresses of torture's machine.

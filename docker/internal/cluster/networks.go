@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -68,39 +67,13 @@ func (ns *Networks) create(ctx context.Context, n system.Network) error {
 		Options:    map[string]string{"com.docker.network.bridge.enable_ip_masquerade": strconv.FormatBool(routed)},
 	})
 	if ns.cl.noteUnconfirmed(name, err); err == nil {
-		return ns.enclose(ctx, name)
+		return nil
 	}
 	if conflict := ns.subnetConflict(ctx, n); conflict != nil {
 		ns.cl.Fail(conflict) // so that Start does not suspect the engine
 		return conflict
 	}
 	return fmt.Errorf("create docker network %s: %w. To list the networks that earlier runs left, run %s clean", name, err, ns.cl.Config.Program)
-}
-
-// enclose tells the fences the addresses of the engine's network with that name.
-func (ns *Networks) enclose(ctx context.Context, name string) error {
-	created, err := ns.cl.Engine.NetworkInspect(ctx, name, network.InspectOptions{})
-	if err != nil {
-		return fmt.Errorf("inspect docker network %s: %w", name, err)
-	}
-	interfaces, err := net.InterfaceAddrs()
-	if err != nil {
-		return fmt.Errorf("list the addresses of this machine: %w", err)
-	}
-	var own []netip.Addr
-	for _, i := range interfaces {
-		prefix, _ := netip.ParsePrefix(i.String()) // an invalid address is in no subnet
-		own = append(own, prefix.Addr())
-	}
-	for _, config := range created.IPAM.Config {
-		subnet, _ := netip.ParsePrefix(config.Subnet)
-		gateway, _ := netip.ParseAddr(config.Gateway)
-		if subnet.Addr().Is4() {
-			ns.cl.fences.addNetwork(subnet, gateway, own)
-			return nil
-		}
-	}
-	return fmt.Errorf("docker network %s has no IPv4 subnet", name)
 }
 
 // subnetConflict returns an error if one of the engine's networks has addresses of n's subnet.

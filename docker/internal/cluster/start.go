@@ -146,7 +146,11 @@ func (cl *Cluster) startNodes(ctx context.Context, whenUp func(context.Context) 
 	}); err != nil {
 		return err
 	}
-	err := parallel.Each(cl.Members, func(m *Member) error { return m.raiseFence(ctx) })
+	err := cl.fences.survey(ctx)
+	if err != nil {
+		return err
+	}
+	err = parallel.Each(cl.Members, func(m *Member) error { return m.raiseFence(ctx) })
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/docker/internal/volatile"
-	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 )
 
 // AbleTap is the key of agent.Response.Able for the ability to break single connections.

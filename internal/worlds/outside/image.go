@@ -3,8 +3,8 @@ package outside
 import (
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/data/egress"
 	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/worlds/egress"
 	"github.com/torture-harness/torture/system"
 )
 
