@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/worlds/runlog"
 )
 
-// Any user of the machine can reach the server. So it does not pass on the secrets of a run.
+// Only on Linux can the server tell who connects, and a forwarded port hides that too. So it does not pass on the secrets of a run.
 
 // isPrivate reports whether a path within the store may have secrets that the server cannot mask: those of a declaration,
 // a mounted file, a disk, or a run in a temporary folder. It ignores case, as some file systems do.

@@ -167,15 +167,17 @@ func (judge *Judge) verdict(ctx context.Context, path string, j job, order strin
 		r = j.checker.Check(ctx, j.history)
 	}
 	c := verdict.Circumstances{File: true, ReadsRecords: judge.Checkers.LooksAtRecords(j.choice.Checker), Program: judge.Program}
-	return verdict.Decide(r, j.history.WithCompleteness(j.info.Completeness), c)
+	completeness := j.info.Completeness
+	if j.info.Torn > 0 && !completeness.Incomplete() { // another tool's file has no marker to say so
+		completeness = histories.Truncated
+		c.Cut = "the file ends in the middle of an op. To judge the ops before it alone, remove that one"
+	}
+	return verdict.Decide(r, j.history.WithCompleteness(completeness), c)
 }
 
 // unseen returns the parts of the file that the checker does not see.
 func (j job) unseen(f Options) []string {
 	parts := slices.Clone(j.skipped)
-	if j.info.Torn > 0 {
-		parts = append(parts, "ops after the last complete one: the file ends in the middle of an op")
-	}
 	for _, rename := range f.Renames {
 		if rename.New == "" {
 			parts = append(parts, rename.Old+", which --rename leaves out")

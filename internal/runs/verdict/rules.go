@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -156,7 +157,7 @@ var rules = []rule{
 			if !e.File || e.r.Verdict != checker.Invalid {
 				return ""
 			}
-			return "the missing ops, since " + Incompleteness(e.h.Completeness())
+			return "the missing ops, since " + cmp.Or(e.Cut, Incompleteness(e.h.Completeness()))
 		}},
 	{code: "doubtful-end", effect: void,
 		when: func(e *evidence) bool {
