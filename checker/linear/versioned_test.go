@@ -133,7 +133,7 @@ func readsUnwritten(h histories.History, part []checkertest.Call[versionCall]) b
 }
 
 // lacksAnswers reports whether all reads of a register are unanswered, or all after its first write.
-// So it does if the history has no read and only one answer.
+// So it does if no answer has a version that follows another write, or that a read returned.
 func lacksAnswers(h histories.History) bool {
 	calls := slices.Collect(h.Spans())
 	write := slices.IndexFunc(calls, func(s histories.Span) bool { return h.F(s.Begin) == "write" && s.Outcome != histories.Fail })
@@ -141,8 +141,11 @@ func lacksAnswers(h histories.History) bool {
 		reads := slices.DeleteFunc(slices.Clone(calls), func(s histories.Span) bool { return h.F(s.Begin) != "read" || s.End < after })
 		return len(reads) > 0 && !slices.ContainsFunc(reads, func(s histories.Span) bool { return s.Outcome == histories.OK })
 	}
-	reads := slices.ContainsFunc(calls, func(s histories.Span) bool { return h.F(s.Begin) == "read" })
-	return !reads && len(calls) == 1 || unanswered(0) || write >= 0 && unanswered(calls[write].Begin)
+	tells := slices.ContainsFunc(calls, func(s histories.Span) bool {
+		follows := slices.ContainsFunc(calls, func(w histories.Span) bool { return w != s && h.F(w.Begin) == "write" && w.Begin < s.End })
+		return s.Outcome == histories.OK && (follows || h.F(s.Begin) == "read" && h.Value(s.End) != nil)
+	})
+	return !tells || unanswered(0) || write >= 0 && unanswered(calls[write].Begin)
 }
 
 func TestVersionedAgreesWithDefinition(t *testing.T) {

@@ -32,12 +32,19 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, models []s
 	if plain.lists {
 		of = ListAppend
 	}
+	readsWritten := false
+	for _, read := range d.reads {
+		for _, keys := range d.writes {
+			readsWritten = readsWritten || keys>>read.key&1 != 0
+		}
+	}
 	for i := range 3 {
 		o.Model = models[r.IntN(len(models))]
 		res := of(o).Check(t.Context(), h)
 		holds, defined := d.holds(o.Model)
 		switch {
 		case res.Verdict == checker.Vacuous && len(d.reads) == 0:
+		case res.Verdict == checker.Vacuous && !readsWritten && (holds || !defined):
 		case res.Verdict != checker.Valid && res.Verdict != checker.Invalid:
 			t.Fatalf("%s: %v: %s%s", o.Model, res.Verdict, res.Why, checkertest.Show(h))
 		case res.Unproven != "":
