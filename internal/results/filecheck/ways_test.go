@@ -173,7 +173,9 @@ func (b *bench) askEachWay(q question, h histories.History, want checker.Verdict
 	saysItsDoubt := named.Verdict == checker.Unknown && named.Why != "" && q.entry == nil
 	// A run in which no update succeeds is vacuous by its checker stats, for which a file has the guard.
 	likeStats := q.defect == lawtest.RefusesWrites && want == checker.Valid && named.Verdict == checker.Vacuous
-	if !saysItsDoubt && !likeStats {
+	// A checker that has found nothing to judge is valid only as a part of a run.
+	idle := want == checker.Valid && len(named.Reasons) > 0 && named.Reasons[0].Code == "nothing-checked"
+	if !saysItsDoubt && !likeStats && !idle {
 		same("as a file", named, want)
 	}
 	guessed, guess := b.ask(lines, all.Choice{})

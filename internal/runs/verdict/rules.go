@@ -170,6 +170,12 @@ var rules = []rule{
 	{code: "no-ops", effect: vacuous, // a run that is killed before its first op leaves no mark
 		when: func(e *evidence) bool { return e.File && e.h.Len() == 0 && e.r.Verdict == checker.Valid },
 		says: fixed("the history has no ops")},
+	{code: "nothing-checked", effect: vacuous, // in a run, other checkers stand beside such a one
+		when: func(e *evidence) bool {
+			listsChecks := kinds.CheckerNamed(e.r.Checker).Kinds != nil // a user's checker need not
+			return e.File && e.ReadsRecords && listsChecks && e.r.Verdict == checker.Valid && len(e.r.Checked) == 0
+		},
+		says: fixed("the history has nothing that this checker judges")},
 }
 
 const noLeader = "no node ever passed the probe leader"

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -74,6 +75,7 @@ type example struct {
 	ops      [][]histories.Op // one a second
 	workload checker.Checker
 	health   checker.Checker
+	whole    string // the name of the result, if not run
 
 	want checker.Verdict
 	rule string // the first rule that changes the result; "" for none
@@ -104,6 +106,7 @@ func examples() []example {
 	rereads := [][]histories.Op{read, call(catchup.With(reread, catchup.Overdue, false), histories.OK, ""), call(catchup.With(reread, catchup.Overdue, true), histories.OK, "")}
 	ended := [][]histories.Op{read, {{Process: histories.World, Type: histories.Info, F: loadend.Record, Value: histories.Encode("lost")}}}
 	noKill := health.Stats(health.StatsOptions{Faults: []string{"kill"}})
+	idle := checker.Func(func(context.Context, histories.History) checker.Result { return checker.Result{Verdict: checker.Valid} })
 	var late []int
 	for op := 4; op < 80; op++ {
 		late = append(late, op)
@@ -173,6 +176,8 @@ func examples() []example {
 		{name: "killed", state: store.Killed, want: checker.Unknown, rule: "incomplete"},
 		{name: "a failed run", state: store.Failed, health: stuck, want: checker.Invalid},
 		{name: "its file", c: Circumstances{File: true}, state: store.Failed, health: stuck, want: checker.Unknown, rule: "incomplete", says: "only the run's directory can tell"},
+		{name: "a file without counts of messages", c: Circumstances{File: true, ReadsRecords: true}, whole: "storm", workload: idle, health: idle, want: checker.Vacuous, rule: "nothing-checked"},
+		{name: "a user's checker that lists no check", c: Circumstances{File: true, ReadsRecords: true}, workload: idle, health: idle, want: checker.Valid},
 		{name: "an empty file", c: Circumstances{File: true}, ops: [][]histories.Op{}, want: checker.Vacuous, rule: "no-ops"},
 	}
 }
@@ -197,7 +202,7 @@ func (x *example) checked(t *testing.T) (histories.History, checker.Result) {
 			parts[i] = finds(fmt.Sprint("part", i), "none", "")
 		}
 	}
-	return h, checker.All("run", parts...).Check(t.Context(), h)
+	return h, checker.All(cmp.Or(x.whole, "run"), parts...).Check(t.Context(), h)
 }
 
 func TestRules(t *testing.T) {
