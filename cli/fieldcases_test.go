@@ -63,6 +63,7 @@ var fieldWords = []struct {
 // blindCases are the files in which no operation could have shown a violation, although their rows accept the exit
 // code 0. Most have a single write, and test a format. They must be vacuous instead.
 var blindCases = []string{
+	"28-append-read-without-a-place-for-its-value.edn",
 	"70-crlf.edn",
 	"71-bom.edn",
 	"72-crlf.jsonl",
@@ -74,9 +75,11 @@ var blindCases = []string{
 	"90-gzip.edn.gz",
 	"98-jepsen-store/latest",
 	"104-blank-lines-and-comments.edn",
-	"105-torn-last-line.jsonl",
 	"218-semaphore-third-permit.edn check FILE --checker linearizable --model semaphore --option permits=3",
 }
+
+// cutCase ends in the middle of an op. It must be unknown, although its row accepts the exit code 0.
+const cutCase = "105-torn-last-line.jsonl"
 
 // TestFieldCases requires a correct exit code for every field case.
 func TestFieldCases(t *testing.T) {
@@ -91,6 +94,9 @@ func TestFieldCases(t *testing.T) {
 	for _, c := range cases {
 		if slices.Contains(blindCases, c.name) {
 			c.accept, c.why = []string{fmt.Sprint(exitVacuous)}, "no operation could have shown a violation"
+		}
+		if c.name == cutCase {
+			c.accept, c.why = []string{fmt.Sprint(exitUnknown)}, "the lost op might have shown a violation"
 		}
 		t.Run(c.name, func(t *testing.T) {
 			d := do(t, append(c.args, "--store", t.TempDir())...)

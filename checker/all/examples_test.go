@@ -37,6 +37,8 @@ var corrections = map[string]func(*example){
 	"rw-03-wfr-off": func(e *example) {
 		e.Valid, e.Anomalies, e.Not, e.NotElle = false, []string{"G-single-item"}, []string{"read-atomic"}, &[]string{}
 	},
+	// Without invocations, nothing proves the real-time order that the example's model demands.
+	"la-19-info-ok": func(e *example) { e.Opts["exact"] = json.RawMessage("false") },
 	// A single read with the sum 99 contradicts nothing, unless the total is known.
 	"d-bank-1": func(e *example) { e.Opts = map[string]json.RawMessage{"total": json.RawMessage("100")} },
 	// An operation that never succeeded breaks no guarantee: without this option the run is vacuous.

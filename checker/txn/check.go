@@ -199,7 +199,8 @@ func (c *check) skip(f *checker.Findings) {
 	if c.goal.prohibited["G0"] && !c.invalid() && c.cases.has(func(kind string) bool { return kind == "incompatible-order" }) {
 		f.Skipped("cycles in the order of reads that contradict the longest read of their list")
 	}
-	if c.untimed && c.goal.prohibited["G0-realtime"] {
+	lacksTimes := c.untimed && c.goal.prohibited["G0-realtime"]
+	if lacksTimes {
 		f.Skipped("real-time order of completions without an invocation (--option instant=true takes the order of the file)")
 	}
 	switch {
@@ -211,6 +212,9 @@ func (c *check) skip(f *checker.Findings) {
 	}
 	if len(untested) > 0 && c.doubt == "" {
 		c.doubt = "the checker does not look for " + strings.Join(untested, ", or for ") + c.goal.remedy()
+	}
+	if lacksTimes && c.doubt == "" && c.o.namesGoal() {
+		c.doubt = "transactions without an invocation have no real-time order. If they took no time, pass --option instant=true. Otherwise choose a model without real time"
 	}
 }
 
@@ -257,9 +261,6 @@ func (c *check) result(f *checker.Findings, kinds []string, rename func(kind str
 		f.Undecided(reason.Independent(f.Stats, "the search for "+plural.List(c.undecided, "and")+" "+c.exceeded()))
 	case c.reads == 0:
 		f.Vacuous("no " + strings.TrimSuffix(objects, "s") + " was read")
-	case c.writes == 0 && c.reads < spread.Enough: // no load, but a few reads that look for invented values
-		c.doubt = ""
-		f.Skipped("isolation of writes: no transaction tried one")
 	case !c.readsWrittenKey():
 		f.Vacuous("no " + strings.TrimSuffix(objects, "s") + " was both written and read")
 	}

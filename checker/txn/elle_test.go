@@ -106,7 +106,10 @@ func TestElle(t *testing.T) {
 				t.Errorf("%s %s: Elle rules out %s, and we only %q", row.file, row.model, model, r.Not)
 			}
 		}
-		if more := row.check(t, h, "extended"); more.Verdict != r.Verdict {
+		more := row.check(t, h, "extended")
+		if r.Verdict == checker.Valid && more.Verdict == checker.Unknown && strings.Contains(more.Why, "no real-time order") {
+			counts["a model has real time and the history has no invocations, with the extended lattice"]++
+		} else if more.Verdict != r.Verdict {
 			// Elle accepts a read of a value that nobody wrote.
 			if counts["garbage-read, with the extended lattice"]++; !slices.Contains(checkertest.Kinds(more), "garbage-read") {
 				t.Errorf("%s %s: %v, but %v %q with the extended lattice", row.file, row.model, r.Verdict, more.Verdict, checkertest.Kinds(more))

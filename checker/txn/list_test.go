@@ -127,10 +127,11 @@ func TestAppendsAgreeWithDefinition(t *testing.T) {
 		}
 		twice := appendedTwice(h)
 		res := Appends(AppendsOptions{}).Check(t.Context(), h)
-		if reads == 0 {
+		want := checkertest.Linearizable(listStep, part, "")
+		appends := slices.ContainsFunc(slices.Collect(h.Spans()), func(s histories.Span) bool { return strings.Contains(string(h.Value(s.Begin)), "append") })
+		if reads == 0 || !appends && want && res.Verdict == checker.Vacuous {
 			return
 		}
-		want := checkertest.Linearizable(listStep, part, "")
 		if (res.Verdict == checker.Valid) != want || res.Verdict == checker.Unknown {
 			t.Errorf("%v %+v, by definition %v%s", res.Verdict, res.Anomalies, want, checkertest.Show(h))
 		}

@@ -28,9 +28,9 @@ type table struct {
 	byKey    []int32 // micro-operations, sorted by key and then by number
 	keyStart []int32 // where those of each key begin in byKey
 
-	reads, writes int  // reads of successful transactions; all writes
-	untimed       bool // a transaction has no place in real time
-	split         bool // a transaction on several lists was split into one for each
+	reads   int  // of successful transactions
+	untimed bool // a transaction has no place in real time
+	split   bool // a transaction on several lists was split into one for each
 }
 
 type txnInfo struct {
@@ -163,7 +163,6 @@ func (l *loader) call(s histories.Span) error {
 		switch {
 		case p.Kind != histories.ReadMop:
 			m.flags, m.pos = isWrite, unobserved
-			l.writes++
 		case ok:
 			l.reads++
 		}

@@ -57,6 +57,9 @@ func (o Options) exactness() exact.Option {
 	return o.exact
 }
 
+// namesGoal reports whether the user has chosen what to check. The default model asks for real time only where a history has it.
+func (o Options) namesGoal() bool { return o.Model != "" || len(o.Models)+len(o.Anomalies) > 0 }
+
 // Sources are facts that order the values of each register. The checker trusts them.
 type Sources struct {
 	// WFRKeys means that a transaction's write follows the value that it read.
