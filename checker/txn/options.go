@@ -49,7 +49,7 @@ type Options struct {
 	exact exact.Option
 }
 
-// exactness returns whether a valid verdict needs a proof. Whoever chooses Elle's lattice asks for Elle's verdict.
+// exactness returns whether a valid verdict needs a proof. A caller that chooses Elle's lattice asks for Elle's verdict.
 func (o Options) exactness() exact.Option {
 	if o.Lattice == "elle" && o.exact.Exact == nil {
 		return exact.Option{Exact: &o.Exact}

@@ -74,7 +74,7 @@ func (e *text) atom(dst []byte) ([]byte, error) {
 }
 
 // appendText appends a string or a name as a JSON string. Text that is not UTF-8 is read as Latin-1, which gives
-// each byte its own character. Different values thus stay different, whatever the file's code page is.
+// each byte its own character. Different values thus stay different, in any code page.
 func appendText(dst, text []byte) []byte {
 	if !utf8.Valid(text) {
 		text, _ = charmap.ISO8859_1.NewDecoder().Bytes(text) // every byte is valid

@@ -20,7 +20,7 @@ func entry(path string) string {
 	}
 	folder, name := filepath.Split(path)
 	real, err := filepath.EvalSymlinks(folder)
-	if parent := strings.TrimRight(folder, "/"+string(filepath.Separator)); err != nil && len(parent) > len(filepath.VolumeName(path)) {
+	if parent := strings.TrimRight(filepath.FromSlash(folder), string(filepath.Separator)); err != nil && len(parent) > len(filepath.VolumeName(path)) {
 		real = entry(parent)
 	}
 	return filepath.Join(real, name)

@@ -15,7 +15,7 @@ import (
 
 // This file decides, before the first write, whether a run may use servers that torture has not started.
 
-// A Role says whether a server takes writes.
+// A Role is the part of a server in replication.
 type Role int
 
 // The roles of servers.
