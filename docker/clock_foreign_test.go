@@ -86,6 +86,7 @@ func TestForeignClock(t *testing.T) {
 	})
 	t.Run(string(Powerless), func(t *testing.T) {
 		cfg := cluster(t, 1, Powerless)
+		cfg.Foreign.System.Egress = map[string][]string{"store": {"0.0.0.0/0"}} // else the firewall fails first
 		w, err := New(t.Context(), cfg)
 		if err == nil {
 			w.Close()

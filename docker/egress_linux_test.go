@@ -116,7 +116,9 @@ func otherBridge(t *testing.T) string {
 func TestEgress(t *testing.T) {
 	needsEngine(t)
 	image, other := inspectorImage(t), otherBridge(t)
-	for name, test := range map[string]func(*testing.T, system.Image, string){"containers": testEgressOfContainers, "failed starts": testEgressAtStart} {
+	for name, test := range map[string]func(*testing.T, system.Image, string){
+		"containers": testEgressOfContainers, "clients": testEgressOfClients, "failed starts": testEgressAtStart,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, image, other)
@@ -194,6 +196,25 @@ func testEgressOfContainers(t *testing.T, image system.Image, other string) {
 			t.Errorf("the notes lack %s:\n%s", want, notes)
 		}
 	}
+}
+
+// The container of the clients has the firewall of its role. The inspector is no client, so the start's error quotes its first line.
+func testEgressOfClients(t *testing.T, image system.Image, other string) {
+	blocked, allowed := listenOnHost(t, other), listenOnHost(t, other)
+	for service, outcome := range map[*hostService]string{blocked: "error", allowed: "connected"} {
+		dial := "dial?" + service.address
+		cfg := inspectors(t, image, system.System{Nodes: []system.Node{{Role: "store"}}, Egress: map[string][]string{"app": {allowed.address}}})
+		cfg.Foreign.System.Client = &system.Program{Command: "/inspector '" + dial + "'", Dir: t.TempDir(), In: &system.Node{Role: "app", Image: image}}
+		w, err := New(t.Context(), cfg)
+		if err == nil {
+			w.Close()
+		}
+		if want := dial + " " + outcome; !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the start has the error %v, want %s", err, want)
+		}
+		leftovers(t, cfg.RunID)
+	}
+	blocked.wantNoCaller(t)
 }
 
 // wantEcho expects that the host gets an answer to its UDP packet.

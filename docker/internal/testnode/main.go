@@ -15,6 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/host"
+	"github.com/torture-harness/torture/internal/worlds/relay"
 	"github.com/torture-harness/torture/node"
 )
 
@@ -22,7 +23,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: testnode node|agent")
+		fmt.Fprintln(os.Stderr, "usage: testnode node|agent|"+relay.Command)
 		os.Exit(254)
 	}
 	var err error
@@ -31,8 +32,10 @@ func main() {
 		err = agent.Main(ctx, os.Stdin, os.Stdout)
 	case "node":
 		err = serve(ctx, os.Args[2:])
+	case relay.Command:
+		err = relay.Serve(os.Stdin, os.Stdout, os.Stderr)
 	default:
-		err = fmt.Errorf("%q is neither node nor agent", os.Args[1])
+		err = fmt.Errorf("%q is no command", os.Args[1])
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
