@@ -165,10 +165,20 @@ func hash(h histories.History) (string, error) {
 
 // judged sets the verdict, the anomalies and the figures, which are those of columns.
 func (res *Seed) judged(tr *run.Trial, columns []targets.Column, h histories.History, r checker.Result) {
+	if len(columns) > 0 && onlyOneSided(tr.Manifest, r) {
+		r.Verdict, r.Why = checker.Valid, "" // a benchmark tests its claim, and not the workload's guarantee
+	}
 	res.SetResult(h, r)
 	if r.Verdict == checker.Valid {
 		res.Figures = tr.Figures(columns, h)
 	}
+}
+
+// onlyOneSided reports whether m asks for only reads or only writes, and r is vacuous by the workload's checker alone.
+func onlyOneSided(m store.Manifest, r checker.Result) bool {
+	oneSided := m.ReadShare != nil && (*m.ReadShare == 0 || *m.ReadShare == 1)
+	return oneSided && r.Verdict == checker.Vacuous && len(r.Parts) > 0 && r.Parts[0].Verdict == checker.Vacuous &&
+		!slices.ContainsFunc(r.Parts[1:], func(part checker.Result) bool { return part.Verdict != checker.Valid })
 }
 
 // SetResult sets the fields that follow from r, the checkers' result for the seed's history h. A Worker

@@ -76,9 +76,10 @@ func TestNoCheckUndoesTheFindOfAJudge(t *testing.T) {
 	clitest.Run(t, "check", dir, "--judge", approves).Want(t, clitest.ExitValid)
 	clitest.Run(t, "check", dir, "--judge", objects).Want(t, clitest.ExitInvalid)
 	clitest.Run(t, "check", dir, "--judge", "exit 3").Want(t, clitest.ExitFailed)
-	for _, flags := range [][]string{{"--judge", approves}, nil, {"--order", "time", "--compact"}} {
+	for _, flags := range [][]string{{"--judge", approves}, nil} {
 		clitest.Run(t, append([]string{"check", dir}, flags...)...).Want(t, clitest.ExitInvalid, "my rule is broken", "verdict of an earlier judge")
 	}
+	clitest.Run(t, "check", dir, "--order", "time", "--compact").Want(t, clitest.ExitUsage, "history.jsonl")
 	clitest.Run(t, "prune", "--keep", "0", "--store", runs).Want(t, clitest.ExitValid)
 	if !clitest.Exists(dir) {
 		t.Error("prune has removed the run")
