@@ -131,7 +131,8 @@ func (q Queries) followsUpdate(h histories.History, selected func(histories.Hist
 		if shows && (updated[k] || asks && updates) || updates && s.Begin < lastEnd[k] {
 			return true
 		}
-		if updated[k] = updated[k] || updates; shows {
+		updated[k] = updated[k] || updates
+		if shows {
 			lastEnd[k] = max(lastEnd[k], s.End)
 		}
 	}

@@ -65,7 +65,8 @@ func Remove(ctx context.Context, s system.System, firstKey int) error {
 		if n.ReadOnly || n.Internal {
 			continue
 		}
-		if err = removeAt(ctx, d, endpointOf(s, n)); err == nil {
+		err = removeAt(ctx, d, endpointOf(s, n))
+		if err == nil {
 			return nil
 		}
 		errs = append(errs, fmt.Errorf("%s: %w", n.Address, err))

@@ -25,7 +25,8 @@ func (d *driver) behindProxy(ctx context.Context, l *link, f func(backend) error
 		if err != nil {
 			return err
 		}
-		if b.info = infoIn(reply); found[b.info["run_id"]] {
+		b.info = infoIn(reply)
+		if found[b.info["run_id"]] {
 			continue
 		}
 		found[b.info["run_id"]], tries = true, 0
@@ -42,7 +43,8 @@ func (d *driver) removeBehindProxy(ctx context.Context, l *link) error {
 	return d.behindProxy(ctx, l, func(b backend) error {
 		for cursor := "0"; ; {
 			reply, err := l.call(ctx, "EVAL", removalScript, 1, b.key, cursor, d.prefix()+"*")
-			if cursor = cmp.Or(text(reply), "0"); err != nil || cursor == "0" {
+			cursor = cmp.Or(text(reply), "0")
+			if err != nil || cursor == "0" {
 				return err
 			}
 		}
