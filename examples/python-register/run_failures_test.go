@@ -78,7 +78,7 @@ func TestRunFailsUnlessTheRunIsValid(t *testing.T) {
 	}{
 		"valid":     {connect, at(false), true, `(?s)will write to.*VALID.*linearizability`},
 		"invalid":   {connect, at(true, "--store", t.TempDir()), false, `(?s)is invalid.*what happened.*\nrun .*\nrepeat +TORTURE_SEED=\d+ go test`},
-		"vacuous":   {connect, at(false, "--rate", "2", "--store", t.TempDir()), false, `is vacuous`},
+		"vacuous":   {connect, at(false, "--rate", "5", "--time-limit", "1ms", "--store", t.TempDir()), false, `(?s)is vacuous.*few-operations`},
 		"broken":    {always(notJSON), at(false, "--store", t.TempDir()), false, `its result of read is not JSON`},
 		"setup":     {always(settingUp{notJSON}), at(false, "--store", t.TempDir()), false, `no table for key \d{14}`},
 		"no engine": {connect, []string{"--compose", "compose.yaml"}, false, `(?si)docker engine.*torture has failed`},
