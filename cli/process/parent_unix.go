@@ -61,6 +61,7 @@ func parent(fail func(error)) int {
 		fail(fmt.Errorf("cannot start a child process, which takes memory and 16 file descriptors: %w. Raise the limits that ulimit -a shows", err))
 		return ExitFailed
 	}
+	proc.Attach(nil) // only now, since the child must inherit the same files
 	said := make(chan testament, 1)
 	go func() { said <- settle(line) }()
 	status := waitFor(child, signals)
@@ -99,21 +100,25 @@ func waitFor(child int, signals <-chan os.Signal) syscall.WaitStatus {
 	}
 }
 
-// awaitTestament returns the testament of a child that has ended. A new signal ends the wait, but not the processes
-// that outlast the child.
+// awaitTestament returns the testament of a child that has ended. A new signal ends the wait, unless that would end
+// the processes that outlast the child.
 func awaitTestament(said <-chan testament, signals <-chan os.Signal) testament {
 	for began := time.Now(); ; {
 		select {
 		case last := <-said:
 			return last
 		case <-signals:
-			if time.Since(began) >= sameInterrupt {
+			if time.Since(began) >= sameInterrupt && !isMainProcess() {
 				fmt.Fprintln(os.Stderr, "interrupted: torture exits at once, and its clean-up goes on")
 				return testament{code: ExitFailed}
 			}
 		}
 	}
 }
+
+// isMainProcess reports whether this process is init, or a child of init. It is then the main process of a container or
+// a service, whose other processes are killed when it ends.
+func isMainProcess() bool { return os.Getpid() == 1 || os.Getppid() == 1 }
 
 // startChild starts this program again. It returns the parent's end of the child's
 // lifeline.
@@ -144,7 +149,7 @@ type testament struct {
 }
 
 // settle reads the reports until the child and the processes that outlast it have ended, and then executes their will.
-// If the child is in a hurry, settle leaves the will to those processes.
+// If the child is in a hurry, settle leaves the will to those processes, provided that they survive this one.
 func settle(line *os.File) testament {
 	last, will := testament{code: -1}, ""
 	for lines := bufio.NewReader(line); ; {
@@ -161,7 +166,9 @@ func settle(line *os.File) testament {
 				last.code = n
 			}
 		case reportHurry:
-			return last
+			if !isMainProcess() {
+				return last
+			}
 		case proc.ReportWill:
 			will = text
 		}

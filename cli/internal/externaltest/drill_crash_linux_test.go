@@ -1,6 +1,7 @@
 package externaltest
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/short"
@@ -20,6 +22,7 @@ const (
 	worker
 	supervisor
 	huntWorker
+	huntSupervisor
 	wholeGroup // of the process that the user has started
 )
 
@@ -45,14 +48,17 @@ func TestDrillHealsAfterACrash(t *testing.T) {
 		healCode string
 		says     string
 	}{
-		"Ctrl-\\":                       {run, syscall.SIGQUIT, []int{wholeGroup}, "0", succeeded},
-		"the worker, and a failed heal": {run, syscall.SIGKILL, []int{worker}, "7", "has failed (exit status 7), so the fault may still be in force"},
-		"the whole group":               {run, syscall.SIGKILL, []int{wholeGroup}, "0", succeeded},
-		"the guardian":                  {run, syscall.SIGKILL, []int{guardian}, "0", "running --heal"},
-		"all but the supervisor":        {run, syscall.SIGKILL, []int{worker, guardian}, "0", succeeded},
-		"the whole group of a hunt":     {hunt, syscall.SIGKILL, []int{wholeGroup}, "0", succeeded},
-		"the worker of a hunt":          {hunt, syscall.SIGABRT, []int{huntWorker}, "0", succeeded},
-		"a whole round of a hunt":       {hunt, syscall.SIGKILL, []int{supervisor, worker, guardian}, "0", succeeded},
+		"Ctrl-\\":                                 {run, syscall.SIGQUIT, []int{wholeGroup}, "0", succeeded},
+		"the worker, and a failed heal":           {run, syscall.SIGKILL, []int{worker}, "7", "has failed (exit status 7), so the fault may still be in force"},
+		"the whole group":                         {run, syscall.SIGKILL, []int{wholeGroup}, "0", succeeded},
+		"the guardian":                            {run, syscall.SIGKILL, []int{guardian}, "0", "running --heal"},
+		"all but the supervisor":                  {run, syscall.SIGKILL, []int{worker, guardian}, "0", succeeded},
+		"the whole group of a hunt":               {hunt, syscall.SIGKILL, []int{wholeGroup}, "0", succeeded},
+		"the worker of a hunt":                    {hunt, syscall.SIGABRT, []int{huntWorker}, "0", succeeded},
+		"a whole round of a hunt":                 {hunt, syscall.SIGKILL, []int{supervisor, worker, guardian}, "0", succeeded},
+		"all but the worker of a hunt":            {hunt, syscall.SIGKILL, []int{huntSupervisor, supervisor, worker, guardian}, "0", succeeded},
+		"all but a round's supervisor":            {hunt, syscall.SIGKILL, []int{huntSupervisor, huntWorker, worker, guardian}, "0", succeeded},
+		"the worker of a round, and its guardian": {hunt, syscall.SIGKILL, []int{worker, guardian}, "0", succeeded},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newTrace(t)
@@ -82,8 +88,8 @@ func TestDrillHealsAfterACrash(t *testing.T) {
 					pids = append(pids, ancestor(t, shell, victim))
 				}
 			}
-			if slices.Contains(c.victims, guardian) { // it must not see the end of the others
-				_ = syscall.Kill(pids[len(pids)-1], syscall.SIGSTOP)
+			for i := 0; len(pids) > 1 && i < len(pids); i++ { // no victim must see the end of another
+				_ = syscall.Kill(pids[i], syscall.SIGSTOP)
 			}
 			for _, pid := range pids {
 				_ = syscall.Kill(pid, c.signal)
@@ -98,4 +104,29 @@ func TestDrillHealsAfterACrash(t *testing.T) {
 			f.want(t, "fault heal")
 		})
 	}
+}
+
+// The kernel kills all processes of a PID namespace when its first one ends.
+func TestDrillHealsAfterTwoInterruptsOfInit(t *testing.T) {
+	short.Skip(t, "runs in real time")
+	t.Parallel()
+	f, d := newTrace(t), clitest.DepotAt(t, strangertest.DepotExecutable(t), "")
+	heal := f.note("begun") + "; sleep 3; " + f.note("healed")
+	flags := drillFlags(f.note("fault")+"; sleep 600", heal, "--at", d.Address, "--client", d.Client, "--store", t.TempDir(), "--time-limit", "1s")
+	cmd := exec.Command(clitest.Self(t), append([]string{"run"}, flags...)...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID}
+	err := cmd.Start()
+	if errors.Is(err, syscall.EPERM) {
+		t.Skip("a PID namespace needs root")
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Process.Kill() })
+	clitest.Eventually(t, "the fault has begun", func() bool { return f.String() != "" })
+	for range 2 {
+		_ = cmd.Process.Signal(syscall.SIGINT)
+		time.Sleep(1200 * time.Millisecond) // closer signals count as one
+	}
+	_ = cmd.Wait()
+	f.want(t, "fault begun healed")
 }

@@ -15,3 +15,5 @@ func KillGroup(leader *os.Process) error { return leader.Kill() }
 
 // inherit returns nil, since no supervisor passes on descriptors on this system.
 func inherit(int, string) *os.File { return nil }
+
+const canInherit = false

@@ -19,6 +19,9 @@ func JoinGroup(cmd *exec.Cmd, leader *os.Process) {
 // KillGroup kills all processes in the group of leader.
 func KillGroup(leader *os.Process) error { return syscall.Kill(-leader.Pid, syscall.SIGKILL) }
 
+// canInherit is true if a child can get other files than the standard ones.
+const canInherit = true
+
 // inherit returns the file of an inherited descriptor, and keeps it from the children of this process.
 func inherit(fd int, name string) *os.File {
 	syscall.CloseOnExec(fd)

@@ -392,11 +392,16 @@ func (p *Pool) perform(ctx context.Context, m store.Manifest) (*conduct.Outcome,
 	// A run that the hunt has interrupted would take the terminal's signal as its second interrupt, and would
 	// exit without removing its cluster.
 	proc.OwnGroup(cmd)
-	if m.Drill != nil { // its heal must not depend on this process
-		proc.Outlast(cmd)
+	settle := func() error { return nil }
+	if m.Drill != nil { // any surviving process must heal it
+		settle, err = proc.BecomeExecutor(cmd)
+	}
+	if err != nil {
+		return nil, err
 	}
 	o, unread := new(conduct.Outcome), error(nil)
 	decoded, err := proc.Decode(cmd, o, p.receiver(seed, &awaiting)) // a run that cannot store its result still prints it
+	err = errors.Join(err, settle())
 	if !decoded {
 		o = nil
 	} else if unread = p.complete(o); unread != nil && o.Verdict != checker.Invalid {
