@@ -118,6 +118,7 @@ func TestEgress(t *testing.T) {
 	image, other := inspectorImage(t), otherBridge(t)
 	for name, test := range map[string]func(*testing.T, system.Image, string){
 		"containers": testEgressOfContainers, "clients": testEgressOfClients, "failed starts": testEgressAtStart,
+		"broadcasts": testEgressByBroadcast,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -196,6 +197,23 @@ func testEgressOfContainers(t *testing.T, image system.Image, other string) {
 			t.Errorf("the notes lack %s:\n%s", want, notes)
 		}
 	}
+}
+
+// The host would hear broadcasts on the run's bridge, and packets to the group of all hosts.
+func testEgressByBroadcast(t *testing.T, image system.Image, _ string) {
+	subnet := fmt.Sprintf("10.231.%d.", os.Getpid()%256)
+	service := listenOnHost(t, subnet+"255")
+	d := start(t, inspectors(t, image, system.System{
+		Networks: []system.Network{{Name: "only", Subnet: subnet + "0/24"}},
+		Nodes:    []system.Node{{Role: "closed"}, {Role: "open"}},
+		Egress:   map[string][]string{"open": {"255.255.255.255" + service.port()}},
+	}))
+	for _, ip := range []string{subnet + "255", "255.255.255.255", "224.0.0.1"} {
+		d.sees("n1", "post?"+ip+service.port(), "not permitted")
+	}
+	d.sees("n1", "post?239.1.2.3"+service.port(), "sent")
+	service.wantNoCaller(t)
+	d.sees("n2", "post?"+service.address, "sent", "post?224.0.0.1"+service.port(), "not permitted")
 }
 
 // The container of the clients has the firewall of its role. The inspector is no client, so the start's error quotes its first line.

@@ -145,6 +145,9 @@ func installFence(conn *nftables.Conn, table *nftables.Table, priority nftables.
 	for _, addr := range f.Host {
 		s.add(check, toRange(single(addr)), jump(block))
 	}
+	for _, r := range f.Overheard {
+		s.add(check, toRange(r), protocol(unix.IPPROTO_UDP), jump(block))
+	}
 	for _, inside := range slices.Concat(f.Subnets, unrouted) {
 		s.add(check, toRange(inside), accept)
 	}
@@ -159,7 +162,7 @@ func installFence(conn *nftables.Conn, table *nftables.Table, priority nftables.
 	return record, conn.Flush()
 }
 
-// unrouted are the destinations that no bridge passes on to another network. Clusters find their members by multicast and broadcast.
+// unrouted are the destinations that no bridge passes on to another network. Clusters find their members by multicast.
 var unrouted = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("224.0.0.0/4"), netip.MustParsePrefix("255.255.255.255/32")}
 
 func single(addr netip.Addr) netip.Prefix { return netip.PrefixFrom(addr, addr.BitLen()) }

@@ -25,13 +25,20 @@ import (
 type fences struct {
 	cl *Cluster
 	// survey sets these.
-	subnets []netip.Prefix
-	host    []netip.Addr // the addresses of the engine's machine within subnets
+	subnets    []netip.Prefix
+	broadcasts []netip.Addr // of subnets
+	host       []netip.Addr // the addresses of the engine's machine within subnets
 
 	mu      sync.Mutex
 	roles   map[*Link]string    // of the containers behind the agents that run
 	blocked map[string][]string // destinations, by role
 }
+
+// The host hears a packet to broadcast or to a group in localGroups, such as that of all hosts or of mDNS. It hears
+// another multicast group only after one of its programs has joined that group on the run's new bridge.
+var broadcast, localGroups = netip.MustParseAddr("255.255.255.255"), netip.MustParsePrefix("224.0.0.0/24")
+
+func only(addr netip.Addr) netip.Prefix { return netip.PrefixFrom(addr, addr.BitLen()) }
 
 // openTo returns the addresses outside the run that the containers with a role may reach.
 func (fs *fences) openTo(role string) (open []egress.Address, err error) {
@@ -97,10 +104,19 @@ func (fs *fences) raise(ctx context.Context, l *Link, role string, settings cont
 		return err
 	}
 	f := control.Fence{Subnets: fs.subnets, Host: fs.host, Open: open, Locked: engine.AdministersNetwork(settings)}
+	f.Overheard = []netip.Prefix{localGroups, only(broadcast)}
+	for _, addr := range fs.broadcasts {
+		f.Overheard = append(f.Overheard, only(addr))
+		for _, a := range open {
+			if a.Range.Contains(broadcast) {
+				f.Open = append(f.Open, egress.Address{Range: only(addr), Port: a.Port})
+			}
+		}
+	}
 	if fs.cl.Podman { // its server for the containers' names listens at the gateway
 		const dnsPort = 53
 		for _, addr := range fs.host {
-			f.Open = append(f.Open, egress.Address{Range: netip.PrefixFrom(addr, addr.BitLen()), Port: dnsPort})
+			f.Open = append(f.Open, egress.Address{Range: only(addr), Port: dnsPort})
 		}
 	}
 	ctx, cancel := engine.WithTimeout(ctx, fs.cl.Engine, engine.Timeout)
@@ -151,8 +167,11 @@ func (fs *fences) retire(l *Link) {
 	delete(fs.roles, l)
 	for _, to := range answer.Blocked {
 		address := to.String()
-		if slices.Contains(fs.host, to.Addr()) { // a gateway's address may differ in the next run
+		switch { // the subnets may differ in the next run
+		case slices.Contains(fs.host, to.Addr()):
 			address = fmt.Sprintf("%s:%d", egress.Host, to.Port())
+		case slices.Contains(fs.broadcasts, to.Addr()):
+			address = netip.AddrPortFrom(broadcast, to.Port()).String()
 		}
 		fs.blocked[role] = slices.Compact(slices.Sorted(slices.Values(append(fs.blocked[role], address))))
 	}
@@ -212,7 +231,11 @@ func (fs *fences) addNetwork(subnet netip.Prefix, gateway netip.Addr, own []neti
 	if !gateway.IsValid() {
 		gateway = subnet.Masked().Addr().Next()
 	}
-	fs.subnets = append(fs.subnets, subnet)
+	last := subnet.Addr().As4()
+	for i, mask := range net.CIDRMask(subnet.Bits(), 32) {
+		last[i] |= ^mask
+	}
+	fs.subnets, fs.broadcasts = append(fs.subnets, subnet), append(fs.broadcasts, netip.AddrFrom4(last))
 	if !slices.Contains(own, gateway) { // the engine runs on another machine
 		own = []netip.Addr{gateway}
 	}

@@ -42,7 +42,9 @@ type Request struct {
 type Fence struct {
 	Subnets []netip.Prefix `json:"subnets"` // of the run's networks
 	Host    []netip.Addr   `json:"host"`    // addresses within Subnets that belong to the host, and are blocked
-	// Open are exceptions, which outweigh Host. The agent's /etc/hosts must have their names. egress.Host includes Host.
+	// Overheard are the ranges at which any service of the host hears UDP packets. These are blocked.
+	Overheard []netip.Prefix `json:"overheard,omitempty"`
+	// Open are exceptions, which outweigh both. The agent's /etc/hosts must have their names. egress.Host includes Host.
 	Open []egress.Address `json:"open,omitempty"`
 	// Locked keeps the container from changing the rules, although it has NET_ADMIN.
 	Locked bool `json:"locked,omitempty"`

@@ -113,6 +113,14 @@ func perform(action, argument string) (string, error) {
 		return "connected to " + conn.RemoteAddr().String(), conn.Close()
 	case "send":
 		return "echoed", send(argument)
+	case "post": // as send, without the wait for an answer
+		conn, err := net.Dial("udp", argument)
+		if err != nil {
+			return "", err
+		}
+		defer conn.Close()
+		_, err = conn.Write([]byte("?"))
+		return "sent", err
 	case "flush":
 		conn := new(nftables.Conn)
 		conn.FlushRuleset()
