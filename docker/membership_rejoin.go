@@ -44,6 +44,10 @@ func (mf *membershipFaults) replace(ctx context.Context, m *cluster.ForeignNode,
 	if err := mf.w.removeContainer(ctx, m); err != nil {
 		return err
 	}
+	err := m.RemoveCopies(ctx)
+	if err != nil {
+		return err
+	}
 	if len(m.Node.Data) > 0 {
 		if _, err := m.Link.Control(ctx, control.Request{Erase: cluster.DisksDir}); err != nil {
 			return m.Errorf("erase the data directories: %w", err)

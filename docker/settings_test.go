@@ -272,4 +272,17 @@ func testFiles(t *testing.T, image system.Image) {
 	for _, node := range cfg.Nodes {
 		d.sees(node, "list?/etc/scratch", "[]", "write?/etc/scratch/new", "done")
 	}
+
+	// An erased node gets new copies.
+	d.sees("n2", "write?/etc/store/state", "done")
+	n2 := d.w.cluster.Foreigners()[1]
+	err := n2.WithContainer(t.Context(), func() error {
+		return d.w.membership.replace(t.Context(), n2, string(nemesis.Kill), func(n system.Node) system.Node { return n })
+	})
+	err = errors.Join(err, d.w.settle(t.Context(), n2.Member))
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "n2 answers", func() bool { return n2.Alive(t.Context(), time.Second) == nil })
+	d.sees("n2", "list?/etc/store", "[/etc/store/data /etc/store/mine]", "read?/etc/store/mine", "given")
 }

@@ -47,6 +47,7 @@ type filePlan struct {
 	inVolumes []system.File
 	inRoot    []system.File // in the container's root file system
 	shared    []string      // directories of the shared volumes
+	copies    []string      // names of the volumes that replace mounted directories
 }
 
 // planFiles returns the plan for the files of n, and adds the mounts for them and for n.Scratch to host. data are
@@ -61,6 +62,7 @@ func (st *Storage) planFiles(name string, n system.Node, data []mount.Mount, hos
 		if dir := path.Clean(file.Path); ownVolume && strings.HasSuffix(file.Path, "/") && !slices.Contains(dirs, dir) {
 			v := st.diskVolume(name+"-files-"+strconv.Itoa(len(dirs)), dir)
 			dirs, f.volumes, host.Mounts = append(dirs, dir), append(f.volumes, v), append(host.Mounts, v)
+			f.copies = append(f.copies, v.Source)
 		}
 	}
 	for _, v := range f.volumes {
@@ -208,10 +210,11 @@ type blueprint struct {
 	node      system.Node
 	host      container.HostConfig
 	rootFiles []system.File // the files outside of volumes, which each container gets anew
+	copies    []string      // as in filePlan
 }
 
 // blueprint returns the container of f. It must follow fillVolumes.
-func (f *filePlan) blueprint() blueprint { return blueprint{f.node, *f.host, f.inRoot} }
+func (f *filePlan) blueprint() blueprint { return blueprint{f.node, *f.host, f.inRoot, f.copies} }
 
 // CopyTime returns the modification time of copied files. It is a whole second before the run by the
 // engine's clock, so that a file which a node has written has another one.

@@ -78,6 +78,18 @@ func (m *ForeignNode) Create(ctx context.Context, n system.Node) (err error) {
 	return m.createFrom(ctx, f.blueprint())
 }
 
+// RemoveCopies removes the node's copies of mounted directories, with all that it has written there. It must follow the
+// removal of the container. The next Create makes new copies.
+func (m *ForeignNode) RemoveCopies(ctx context.Context) error {
+	for _, name := range m.blueprint.copies {
+		err := Retry(ctx, func() error { return engine.IgnoreNotFound(m.cl.Engine.VolumeRemove(ctx, name, false)) })
+		if err != nil {
+			return m.Errorf("remove the volume %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
 // createFrom creates the node's container, whose volumes must have their content.
 func (m *ForeignNode) createFrom(ctx context.Context, b blueprint) error {
 	m.blueprint = b
