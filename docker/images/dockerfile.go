@@ -50,14 +50,14 @@ func obtainBuilt(ctx context.Context, cli *client.Client, want system.Image, say
 	}
 	builtByTorture := found.Config != nil && found.Config.Labels[dockerfileLabel] == want.Ref
 	switch builtByUser := found.ID != "" && !builtByTorture; {
-	case builtByUser && want.Build.Prebuilt:
-		say(fmt.Sprintf("using your image %s as it is, since torture cannot build it. Run docker compose build after each change", want.Ref))
-		return found.ID, nil
 	case builtByUser:
 		changed := changedSince(*want.Build, lastBuilt(found))
 		if changed == "" {
 			say(fmt.Sprintf("using your image %s as it is, since it is newer than its sources", want.Ref))
 			return found.ID, nil
+		}
+		if want.Build.Prebuilt {
+			return "", fmt.Errorf("%s has changed since you built %s, and that build has settings that torture does not support. Run docker compose build", changed, want.Ref)
 		}
 		say(fmt.Sprintf("%s has changed since you built %s, so torture builds its own image. To test yours, run docker compose build", changed, want.Ref))
 		want.Ref = rebuiltName(want.Ref)

@@ -108,6 +108,8 @@ func testDockerfile(t *testing.T, cli *client.Client, arch string) {
 	has(broken, "kept")
 	must(t, os.RemoveAll(filepath.Join(context, "runs")))
 	writeFiles(t, context, map[string]string{"kept": ref + " repaired"})
+	_, err = ensure(system.Build{Prebuilt: true})
+	wantError(t, err, "kept has changed")
 	rebuilt := has(system.Build{}, "kept")
 	if named, _ := find(t.Context(), cli, ref); rebuilt == owned || named != owned {
 		t.Errorf("the user's image is %s, its name leads to %s, and the run gets %s", owned, named, rebuilt)
