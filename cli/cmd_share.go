@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
+	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/share"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/report"
@@ -46,7 +48,8 @@ A run that cannot be read is left out. Share then names it, copies the others, a
 			} else if !info.IsDir() {
 				return fmt.Errorf("%s is a file. Name the directory of a run, or a store", from)
 			}
-			if err := share.CheckTarget(to); err != nil {
+			err := output.Check([]output.File{{Source: "COPY", Path: filepath.Clean(to), Kind: output.Folder}}, nil)
+			if err != nil {
 				return err
 			}
 			ctx, stop := a.process.NotifyContext(cmd.Context())

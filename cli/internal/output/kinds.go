@@ -45,6 +45,8 @@ var (
 		head: regexp.MustCompile(`^\{\n  "checker": .*\n  "verdict": |^\{\n  "verdict": `)}
 	Drawing = &Kind{name: "a drawing of torture",
 		head: regexp.MustCompile(`^digraph ".*" \{\n\tnode \[shape=box\]\n|(?is:^\s*<!doctype html>.{0,200}<head>\n<meta http-equiv="Content-Security-Policy" content="default-src 'none'; )`)}
+	// Folder is a folder of new files. Older files in it might have secrets, so it must be missing or empty.
+	Folder = &Kind{}
 	// A recorded history cannot be made again, so neither of these kinds has it.
 	Converted = &Kind{name: "a history that convert or gen has written",
 		head:   regexp.MustCompile(`^(?:` + jsonOp + `|` + ednOp + `:process |\[\n\]\n$|` + generatedOp + `)`),

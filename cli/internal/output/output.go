@@ -49,6 +49,12 @@ func (f File) harm(inputs []string) string {
 	switch {
 	case missing != nil: // or out of reach, which the attempt to write reports
 		return ""
+	case f.Kind == Folder:
+		entries, _ := os.ReadDir(f.Path) // the attempt to write reports an error
+		if info.IsDir() && len(entries) == 0 {
+			return ""
+		}
+		return "this is no new or empty folder. Remove it, or name another one"
 	case info.IsDir():
 		return "this is a folder. Name a file in it"
 	case !info.Mode().IsRegular():

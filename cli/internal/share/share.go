@@ -34,18 +34,6 @@ type Result struct {
 	Outlined int `json:"outlined"`
 }
 
-// CheckTarget returns an error unless the folder to is missing or empty. Older files in it might have secrets.
-func CheckTarget(to string) error {
-	entries, err := os.ReadDir(filepath.Clean(to))
-	if len(entries) > 0 {
-		return fmt.Errorf("%s is not empty. Remove it, or name a new folder", to)
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
-}
-
 // A copier copies one store.
 type copier struct {
 	Result
@@ -62,7 +50,7 @@ type copier struct {
 	names  []string // of these runs, by which records refer to them
 }
 
-// Copy copies from, which is a run or a store, to a folder that CheckTarget has accepted. A run that cannot be read is
+// Copy copies from, which is a run or a store, to a missing or empty folder. A run that cannot be read is
 // left out, and gets an error. The other runs are still copied. If Copy has made the folder and copies nothing, it
 // removes the folder again.
 func Copy(ctx context.Context, conductor *conduct.Conductor, from, to string) (_ Result, err error) {
