@@ -27,7 +27,7 @@ type SetFullOptions struct {
 	Linearizable bool `json:"linearizable,omitempty"`
 	// Settles means that only reads of the final phase must return all elements. Before
 	// that a read may lack elements for as long as faults last. If the history has no
-	// final reads, the anomaly lost is never reported.
+	// successful final read, the verdict is Vacuous.
 	Settles bool `json:"settles,omitempty"`
 }
 
@@ -73,12 +73,14 @@ func setFullFrom(o setFullFlags) checker.Checker {
 			f.Permit("stale")
 		}
 		var sum outcomes
-		times := spread.TimelineOf(h)
+		times, lossShows := spread.TimelineOf(h), false
 		for _, s := range sets {
 			f.Key = s.key
 			t := timelines{Findings: f, setHistory: *s, h: h, times: times, settles: o.Settles, linearizable: o.Linearizable, outcomes: &sum}
 			if o.Settles && !slices.ContainsFunc(s.reads, func(r setRead) bool { return h.Final(r.begin) }) {
 				f.Skipped(display.Object(s.key) + "lost elements: there was no final read")
+			} else {
+				lossShows = true
 			}
 			t.unfinished = s.unfinished && !o.Linearizable
 			t.content()
@@ -92,6 +94,8 @@ func setFullFrom(o setFullFlags) checker.Checker {
 		sum.report(f.Stats)
 		if sum.stable == 0 {
 			f.Vacuous("no element stayed until the last read")
+		} else if !lossShows {
+			f.Vacuous("no final read succeeded, and with settles=true no other read shows a loss")
 		}
 		if !o.Linearizable {
 			spread.Collections(h, "add", "read").From(o.Init).Stalled(h).Report(f)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
 )
@@ -64,6 +65,14 @@ func TestFinalReadsOfEachNodeCount(t *testing.T) {
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", steps, got, want)
 		}
+	}
+}
+
+func TestSettledSetNeedsAFinalRead(t *testing.T) {
+	h := checkertest.Compactly(t, `0 add 1; 0 add 2; 0 read [1]`)
+	r := SetFull(SetFullOptions{Settles: true}).Check(t.Context(), h)
+	if r.Verdict != checker.Vacuous || !strings.Contains(r.Why, "no final read") {
+		t.Errorf("%v: %s", r.Verdict, r.Why)
 	}
 }
 

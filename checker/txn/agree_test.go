@@ -3,6 +3,7 @@ package txn
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
@@ -45,6 +46,7 @@ func agree(t *testing.T, r *rand.Rand, plain plainHistory, o Options, models []s
 		switch {
 		case res.Verdict == checker.Vacuous && len(d.reads) == 0:
 		case res.Verdict == checker.Vacuous && !readsWritten && (holds || !defined):
+		case res.Verdict == checker.Unknown && strings.HasSuffix(o.Model, "read-uncommitted") && slices.Contains(checkertest.KindsOf(res.Permitted), "incompatible-order"):
 		case res.Verdict != checker.Valid && res.Verdict != checker.Invalid:
 			t.Fatalf("%s: %v: %s%s", o.Model, res.Verdict, res.Why, checkertest.Show(h))
 		case res.Unproven != "":

@@ -47,8 +47,9 @@ func newCheck(ctx context.Context, d checker.Declaration, o Options, g goal) *ch
 // judge returns the result for h, whose objects are lists or else registers.
 func (c *check) judge(h histories.History, lists bool) checker.Result {
 	f := checker.Find(c.d)
+	err := c.prepare(h, lists)
 	f.Looked(c.looksAt(lists))
-	if err := c.prepare(h, lists); err != nil {
+	if err != nil {
 		return f.Unknown(err)
 	}
 	if lists {
@@ -174,7 +175,9 @@ func (c *check) dropImpliedPrefixCycles() {
 
 func (c *check) looksAt(lists bool) string {
 	what := c.goal.phrase(c.o.Anomalies)
-	if what == "strict-serializable" {
+	if c.table != nil && c.untimed && !c.o.namesGoal() {
+		what = "strong-session-serializable"
+	} else if what == "strict-serializable" {
 		what = "strict serializability"
 	}
 	switch {
@@ -196,7 +199,8 @@ func (c *check) skip(f *checker.Findings) {
 	if c.split {
 		f.Skipped(reason.CyclesOfLists)
 	}
-	if c.goal.prohibited["G0"] && !c.invalid() && c.cases.has(func(kind string) bool { return kind == "incompatible-order" }) {
+	ignoresReads := c.goal.prohibited["G0"] && !c.invalid() && c.cases.has(func(kind string) bool { return kind == "incompatible-order" })
+	if ignoresReads {
 		f.Skipped("cycles in the order of reads that contradict the longest read of their list")
 	}
 	lacksTimes := c.untimed && c.goal.prohibited["G0-realtime"]
@@ -212,6 +216,9 @@ func (c *check) skip(f *checker.Findings) {
 	}
 	if len(untested) > 0 && c.doubt == "" {
 		c.doubt = "the checker does not look for " + strings.Join(untested, ", or for ") + c.goal.remedy()
+	}
+	if ignoresReads && c.doubt == "" {
+		c.doubt = "reads of a list contradict each other, so the order of its appends is not known. The model read-committed forbids such reads"
 	}
 	if lacksTimes && c.doubt == "" && c.o.namesGoal() {
 		c.doubt = "transactions without an invocation have no real-time order. If they took no time, pass --option instant=true. Otherwise choose a model without real time"

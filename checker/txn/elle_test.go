@@ -109,6 +109,8 @@ func TestElle(t *testing.T) {
 		more := row.check(t, h, "extended")
 		if r.Verdict == checker.Valid && more.Verdict == checker.Unknown && strings.Contains(more.Why, "no real-time order") {
 			counts["a model has real time and the history has no invocations, with the extended lattice"]++
+		} else if r.Verdict == checker.Valid && more.Verdict == checker.Unknown && slices.Contains(found, "incompatible-order") {
+			counts["reads contradict each other under read-uncommitted, with the extended lattice"]++
 		} else if more.Verdict != r.Verdict {
 			// Elle accepts a read of a value that nobody wrote.
 			if counts["garbage-read, with the extended lattice"]++; !slices.Contains(checkertest.Kinds(more), "garbage-read") {

@@ -177,7 +177,7 @@ func TestContradictingReadsAreNotChecked(t *testing.T) {
 		skips        bool
 	}{
 		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]`, checker.Invalid, false},
-		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Valid, true},
+		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Unknown, true},
 		{"read-uncommitted", `3 txn [["r",1,[1,2]],["r",2,[1,2]]]` + longest, checker.Valid, false},
 		{"read-committed", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Invalid, false},
 		{"item-cut-isolation", `3 txn [["r",1,[1,2]],["r",2,[2,1]]]` + longest, checker.Valid, false}, // it forbids no cycle

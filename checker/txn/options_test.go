@@ -70,7 +70,7 @@ func TestOptions(t *testing.T) {
 		chained = `0 txn [["w",1,1]]; 1 txn [["r",1,1],["w",1,2]]`
 	)
 	for _, c := range []struct{ checker, options, history, want string }{
-		{"list-append", `{}`, stale, "valid; unchecked: real-time order"},
+		{"list-append", `{}`, stale, "valid; checked: strong-session-serializable of; unchecked: real-time order"},
 		{"list-append", `{"model":"serializable"}`, stale, "checked: serializable of transactions on lists; unchecked: ."},
 		{"list-append", `{"instant":true}`, stale, "invalid G-single-item-realtime"},
 		{"append", `{}`, stale, "invalid G-single-item-realtime"},

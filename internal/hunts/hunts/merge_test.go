@@ -49,6 +49,8 @@ type attempt struct {
 	state    store.State                // store.Killed: it does not end
 	build    string
 	gaps     []sim.Gap
+	version  int // of the record; 0: the present one
+	unproven int
 }
 
 // write writes the record of a to a new store below root, and returns its path.
@@ -62,8 +64,9 @@ func (a attempt) write(t testing.TB, root string) string {
 		t.Fatal(err)
 	}
 	r.record.Build += a.build
+	r.record.Version = cmp.Or(a.version, recordVersion)
 	share := a.shard.Share(a.settings)
-	tally := &hunt.Tally{State: a.state, Asked: share.Seeds, Seeds: share.Seeds, Gaps: &hunt.Gaps{Classes: a.gaps}}
+	tally := &hunt.Tally{State: a.state, Asked: share.Seeds, Seeds: share.Seeds, Unproven: a.unproven, Gaps: &hunt.Gaps{Classes: a.gaps}}
 	for i := range share.Seeds {
 		s := hunt.Seed{Seed: share.Seed(i), Verdict: checker.Valid}
 		if a.nemesis != nil {
@@ -113,6 +116,9 @@ func TestMerge(t *testing.T) {
 		{"repeated", []attempt{one, two, two, three}, checker.Unknown, 10, "shard 2/3 has 2 records"},
 		{"killed", []attempt{one, two, shard(3, func(a *attempt) { a.state = store.Killed })}, checker.Unknown, 7, "shard 3/3 was killed"},
 		{"interrupted", []attempt{one, two, shard(3, func(a *attempt) { a.state = store.Interrupted })}, checker.Unknown, 10, "shard 3/3 was interrupted"},
+		{"older", []attempt{one, two, shard(3, func(a *attempt) { a.version = 1 })}, checker.Valid, 10, ""},
+		{"proof waived", []attempt{one, two, shard(3, func(a *attempt) { a.unproven = 1 })}, checker.Valid, 10, ""},
+		{"older and unproven", []attempt{one, two, shard(3, func(a *attempt) { a.version, a.unproven = 1, 1 })}, checker.Unknown, 10, "without a proof"},
 		{"other build", []attempt{one, two, shard(3, func(a *attempt) { a.build = "x" })}, checker.Unknown, 7, "another build"},
 		{"other flags", []attempt{one, two, shard(3, func(a *attempt) { a.settings.Command += " --nodes 3" })}, checker.Unknown, 7, `"raft --nodes 3" instead of "raft"`},
 		{"other seeds", []attempt{one, two, shard(3, func(a *attempt) { a.settings.First = 9 })}, checker.Unknown, 7, "--first 9"},
@@ -216,7 +222,7 @@ func TestMergeOfDamagedRecords(t *testing.T) {
 	for damage, want := range map[[2]string]string{
 		{`"valid": 5`, `"valid": 6`}:     "counts of seeds disagree",
 		{`"vvvvv"`, `"vv"`}:              "counts of seeds disagree",
-		{`"version": 1`, `"version": 2`}: "has format 2",
+		{`"version": 2`, `"version": 3`}: "has format 3",
 		{`"index": 2`, `"index": 3`}:     "not the record of a shard",
 		{`"tally": {`, `"tally": `}:      "shard-2-of-2",
 	} {

@@ -15,8 +15,9 @@ import (
 	"github.com/torture-harness/torture/run/hunt"
 )
 
-// recordVersion is the version of the format of a record.
-const recordVersion = 1
+// recordVersion is the version of the format of a record. In version 1, a seed could be valid without a proof
+// although nobody had waived that.
+const recordVersion = 2
 
 // recordPattern matches the names of records.
 const recordPattern = "shard-*-of-*.json"
