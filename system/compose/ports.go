@@ -3,6 +3,7 @@ package compose
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -142,14 +143,20 @@ func (s *service) configuration() string {
 
 // configured returns the port for clients in the command, the variables or the files of a well-known
 // system, or 0. A mounted directory may have the files of all members, so these must not be ambiguous.
+// The patterns see no quotes, and the values of the variables that a shell would expand.
 func (s *service) configured() uint16 {
 	if s.product == nil || s.product.setting == "" {
 		return 0
 	}
-	if ports := numbers(s.product.setting, s.description()); ports != nil {
+	unquote := strings.NewReplacer(`"`, "", "'", "").Replace
+	value := func(reference string) string {
+		name, fallback, _ := strings.Cut(reference, ":-")
+		return cmp.Or(s.variable(name), fallback)
+	}
+	if ports := numbers(s.product.setting, unquote(os.Expand(s.description(), value))); ports != nil {
 		return ports[0]
 	}
-	ports := numbers(s.product.setting, s.configuration())
+	ports := numbers(s.product.setting, unquote(s.configuration()))
 	if declared := s.declaredPorts(); len(ports) > 1 {
 		ports = common(ports, declared)
 	}

@@ -32,9 +32,13 @@ type product struct {
 }
 
 const (
-	portOption  = `(?:--port[= ]|^\s*port\s*[=: ]\s*)"?(\d+)`
-	redisPort   = `(?:--port |^port |^(?:REDIS|VALKEY)_PORT(?:_NUMBER)?=)(\d+)`
-	mongoPort   = `(?:--port[= ]|^\s*port\s*[=:]\s*|^MONGODB_PORT_NUMBER=)(\d+)`
+	// portKey matches the option port with one or two hyphens, and the key port in a file or in a script that writes one.
+	portKey = `(?:^|[\s=])--?port[= ]+|(?:^[ \t]*|\becho (?:-e )?|\bprintf |\\n)(?i:port)[ \t=:]+`
+	// ownOptions matches a command up to an option of its server. The same letter means something else to other programs.
+	ownOptions  = `^command (?:(?:-|.*\b(?:postgres|mysqld|mariadbd|tidb-server)\b)(?:[^;&|\n]* )?)?`
+	redisPort   = `(?:` + portKey + `|^(?:REDIS|VALKEY|KEYDB)_PORT(?:_NUMBER)?=|^DFLY_port=)(\d+)`
+	mysqlPort   = `(?:` + portKey + `|` + ownOptions + `-P[= ]?|^MYSQL_TCP_PORT=|^(?:MYSQL|MARIADB)_PORT_NUMBER=)(\d+)`
+	mongoPort   = `(?:` + portKey + `|^MONGODB_PORT_NUMBER=)(\d+)`
 	coordinated = "* Kafka ClickHouse Solr PostgreSQL Pulsar Vault HBase"
 	always      = "^"
 )
@@ -42,7 +46,7 @@ const (
 var products = []*product{
 	{name: "ZooKeeper", words: "zookeeper zk zoo", servers: "zkServer.sh zookeeper-server-start zookeeper-server-start.sh", sign: `^ZOO_(MY|SERVER)_ID=`,
 		ports: []uint16{2181}, setting: `(?:^ZOOKEEPER_CLIENT_PORT=|^ZOO_PORT(?:_NUMBER)?=|^clientPort=)(\d+)`, under: coordinated},
-	{name: "etcd", words: "etcd", servers: "etcd", ports: []uint16{2379}, setting: `(?i)listen.client.urls[= ]\S*?:(\d+)`, under: coordinated,
+	{name: "etcd", words: "etcd", servers: "etcd", ports: []uint16{2379}, setting: `(?i)listen.client.urls[=: ]+\S*?:(\d+)(?:[\s,/]|$)`, under: coordinated,
 		protocol: dburl.Etcd},
 	{name: "Consul", words: "consul", servers: "consul", ports: []uint16{8500, 8501}, setting: `-http-port[= ](\d+)`, under: coordinated},
 	{name: "Vault", words: "vault openbao", servers: "vault bao", ports: []uint16{8200}},
@@ -54,32 +58,32 @@ var products = []*product{
 	{name: "Pulsar", words: "pulsar", ports: []uint16{6650}, slow: true},
 	{name: "Pulsar's storage", of: "Pulsar", sign: `pulsar (bookie|zookeeper)`, under: "Pulsar", slow: true},
 	{name: "RabbitMQ", words: "rabbitmq rabbit", servers: "rabbitmq-server", ports: []uint16{5672, 5671}, setting: `(?:^RABBITMQ_NODE_PORT(?:_NUMBER)?=|^listeners.tcp.default *= *)(\d+)`, slow: true},
-	{name: "NATS", words: "nats", servers: "nats-server gnatsd nats-streaming-server", ports: []uint16{4222}, setting: `(?:(?:--port|\s-p)[= ]|^port *[=:] *)(\d+)`},
+	{name: "NATS", words: "nats", servers: "nats-server gnatsd nats-streaming-server", ports: []uint16{4222}, setting: `(?:(?:--?port|\s-p)[= ]|^port *[=:] *)(\d+)`},
 	{name: "MQTT", words: "emqx vernemq mosquitto hivemq", ports: []uint16{1883}},
 	{name: "ActiveMQ", words: "activemq artemis", ports: []uint16{61616}, slow: true},
 
 	{name: "Redis", words: "redis valkey keydb dragonfly", servers: "redis-server redis-sentinel valkey-server valkey-sentinel keydb-server", ports: []uint16{6379}, setting: redisPort,
 		protocol: dburl.Redis},
 	{name: "Sentinel", words: "sentinel", of: "Redis", sign: `--sentinel\b|^(name|image) \S*sentinel[-_]?(\d*|[a-z])$|^server \w+-sentinel$|^command .*sentinel\w*\.conf`,
-		ports: []uint16{26379}, setting: `(?:--port |^port |^(?:REDIS_|VALKEY_)?SENTINEL_PORT(?:_NUMBER)?=)(\d+)`, under: "Redis"},
+		ports: []uint16{26379}, setting: `(?:` + portKey + `|^(?:REDIS_|VALKEY_)?SENTINEL_PORT(?:_NUMBER)?=)(\d+)`, under: "Redis"},
 	{name: "Memcached", words: "memcached", servers: "memcached", ports: []uint16{11211}},
 	{name: "Hazelcast", words: "hazelcast", ports: []uint16{5701}, slow: true},
 	{name: "Ignite", words: "ignite", ports: []uint16{10800}, slow: true},
 	{name: "Aerospike", words: "aerospike", servers: "asd", ports: []uint16{3000}},
 
 	{name: "PostgreSQL", words: "postgres postgresql pg patroni spilo citus timescaledb postgis repmgr", servers: "postgres patroni", sign: `^PATRONI_NAME=`,
-		ports: []uint16{5432}, setting: `(?:^PGPORT=|^POSTGRESQL_PORT_NUMBER=|^PATRONI_POSTGRESQL_LISTEN=\S*:|^command .*(?:-p |port=)|^port *= *)(\d+)`,
+		ports: []uint16{5432}, setting: `(?:^PGPORT=|^POSTGRESQL_PORT_NUMBER=|^PATRONI_POSTGRESQL_LISTEN=\S*:|^command .*(?:-p |port=)|` + ownOptions + `-p|^[ \t]*(?i:port)[ \t=]+)(\d+)`,
 		protocol: dburl.Postgres, login: "postgres@/postgres"},
-	{name: "MySQL", words: "mysql mariadb galera percona pxc", servers: "mysqld mariadbd mysqld_safe", ports: []uint16{3306}, setting: portOption, slow: true,
+	{name: "MySQL", words: "mysql mariadb galera percona pxc", servers: "mysqld mariadbd mysqld_safe", ports: []uint16{3306}, setting: mysqlPort, slow: true,
 		protocol: dburl.MySQL, login: "root@", symmetric: `^(name|image) .*(galera|xtradb.cluster|pxc)|wsrep.(provider|cluster)|_GALERA_|ndbcluster`},
 	{name: "NDB", of: "MySQL", sign: `^command .*\b(ndb_mgmd|ndbd|ndbmtd)\b`, under: "MySQL", slow: true},
 	{name: "Galera's arbitrator", words: "garbd", servers: "garbd", ports: []uint16{4567}, under: "MySQL"},
 	{name: "CockroachDB", words: "cockroach cockroachdb crdb roach", ports: []uint16{26257}, setting: `--sql-addr[= ]\S*:(\d+)|--listen-addr[= ]\S*:(\d+)|--port[= ](\d+)`,
 		protocol: dburl.Postgres, login: "root@/defaultdb", symmetric: always},
-	{name: "TiDB", words: "tidb", servers: "tidb-server", ports: []uint16{4000}, protocol: dburl.MySQL, login: "root@", symmetric: always},
+	{name: "TiDB", words: "tidb", servers: "tidb-server", ports: []uint16{4000}, setting: mysqlPort, protocol: dburl.MySQL, login: "root@", symmetric: always},
 	{name: "TiKV", words: "tikv tiflash", servers: "tikv-server", ports: []uint16{20160}, setting: `--addr[= ]\S*:(\d+)`, under: "TiDB"},
 	{name: "PD", words: "pd", servers: "pd-server", ports: []uint16{2379}, setting: `--client-urls[= ]\S*?:(\d+)`, under: "TiDB TiKV"},
-	{name: "YugabyteDB", words: "yugabyte yugabytedb", servers: "yugabyted yb-tserver yb-master", ports: []uint16{5433, 9042}, slow: true,
+	{name: "YugabyteDB", words: "yugabyte yugabytedb", servers: "yugabyted yb-tserver yb-master", ports: []uint16{5433, 9042}, setting: `--(?:ysql_port[= ]|pgsql_proxy_bind_address[= ]\S*:)(\d+)`, slow: true,
 		protocol: dburl.Postgres, login: "yugabyte:yugabyte@/yugabyte", symmetric: always},
 	{name: "YugabyteDB's master", of: "YugabyteDB", sign: `^server yb-master`, ports: []uint16{7100}, under: "YugabyteDB"},
 	{name: "rqlite", words: "rqlite", servers: "rqlited", ports: []uint16{4001}, setting: `(?:-http-addr[= ]|^HTTP_ADDR=)\S*:(\d+)`},
