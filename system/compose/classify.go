@@ -118,7 +118,9 @@ func (r *reader) guessCluster(services []*service) {
 		}
 	}
 	keepClients(services)
-	findTiers(filter(services, func(s *service) bool { return s.kind.IsNode() }))
+	members := filter(services, func(s *service) bool { return s.kind.IsNode() })
+	findWitnesses(members)
+	findTiers(members)
 }
 
 // guess returns the kind of s and the reason, if s seems to be no node. Otherwise the kind is "".

@@ -123,7 +123,7 @@ func (s *service) baseImage() (name string) {
 
 // protocol returns the protocol of the database that s runs, or "".
 func (s *service) protocol() dburl.Protocol {
-	if s.product == nil {
+	if s.product == nil || s.isWitness {
 		return ""
 	}
 	return s.product.protocol
@@ -164,7 +164,7 @@ func (r *reader) deployment(u dburl.URL, named, all []*service) *deployment {
 	}
 	below := filter(nodes, func(s *service) bool { return s.supportsAny(d.servers) })
 	d.tiers = append(below, filter(nodes, func(s *service) bool { // an application waits for its database, and not the other way
-		return s.product == nil && s.published() == nil && slices.ContainsFunc(slices.Concat(d.servers, below), func(member *service) bool { return member.dependsOn(s) })
+		return s.isWitness || s.product == nil && s.published() == nil && slices.ContainsFunc(slices.Concat(d.servers, below), func(member *service) bool { return member.dependsOn(s) })
 	})...)
 	if d.takers = named; len(d.servers) == 0 {
 		return d

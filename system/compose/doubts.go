@@ -27,6 +27,8 @@ func (r *reader) doubts(services []*service) (lines []string) {
 		return slices.Contains(guessed, s) || r.client != nil && !s.stated && s.kind.IsNode() && s.protocol() != ""
 	})
 	doubt(filter(members, func(s *service) bool { return s.runsAfterMembers(services) }), "A service runs its own program after the members. If it only sets them up", "job")
+	doubt(filter(members, func(s *service) bool { return s.mayLackServer(members) && !s.runsAfterMembers(services) }), "A service has another program than the servers. If it is no server", "bystander")
+	doubt(filter(services, func(s *service) bool { return s.why.basis == onLookalike && !r.application }), "A service seems to lack the data or the server of a member. If it has both", "node")
 	if replicas := filter(guessed, (*service).seemsReplica); len(replicas) < len(serving) && r.client == nil { // a built-in client finds the primary
 		doubt(replicas, "Some services seem to be replicas. If they never take writes", "read-only")
 	}
@@ -131,6 +133,9 @@ func (r *reader) databaseDoubts(d *deployment, all []*service) (lines []string) 
 			lines = append(lines, fmt.Sprintf("%s monitors %s, which is no service, so clients may find no primary. Put the name of the primary's service into its configuration", s.Name, m[1]))
 			break
 		}
+	}
+	if apart := filter(d.servers, func(s *service) bool { return s.standsApart(d.servers, all) }); len(apart) > 0 && len(apart) < len(d.servers)-1 {
+		lines = append(lines, "Nothing ties a server to those that replicate. If it is a separate database, pass --treat "+joinNames(apart, "=bystander", ","))
 	}
 	var ports []string
 	for _, s := range filter(d.takers, func(s *service) bool { return s.port.source != fromUser && r.settings.Port == nil }) {

@@ -76,7 +76,8 @@ var setupWord = regexp.MustCompile(`(init|setup)$|^(init|setup)|^(create|creator
 //   - The deploy.mode of a job makes a job. So does a command that starts no program, such as true.
 //   - A tool such as curl, or a name such as init, makes a job. This rule skips a service that has a port
 //     or replicas, or that another service mentions in a command or variable.
-//   - A command that only waits, such as sleep infinity, makes a bystander.
+//     Under the same conditions, so does the filling of a volume for a product's servers.
+//   - Another program than its database's server makes a bystander. So does a command that only waits, such as sleep infinity.
 //
 // A job that never ends, or is always restarted, is a bystander unless deploy.mode declares it. A service
 // with the image and command of a member never becomes a bystander by its name. Its name makes it a job
@@ -121,6 +122,10 @@ func (r *reader) guessHelper(s *service, all []*service) (treat.Kind, reason) {
 		why = "its name suggests a set-up step"
 	case hasWord("up join cluster form start starter", s.Name) && s.product != nil && s.script.programs != nil && len(s.DependsOn) > 1 && s.runsAfterMembers(all):
 		why = "its name and its dependencies suggest a set-up step"
+	case s.onlyFillsVolumes(others):
+		why = "it fills a volume for the servers that wait for it"
+	case s.runsBesideServer(others):
+		return treat.Bystander, reason{onLookalike, "its command starts " + s.script.programs[0] + ", and not " + s.product.name}
 	case s.script.stays && s.script.programs == nil && !ofProduct:
 		return treat.Bystander, because("its command only waits")
 	default:

@@ -13,9 +13,10 @@ const (
 	onOtherSigns basis = iota // no later decision depends on the evidence
 	onTreatFlag
 	onTreatKey
-	onNoPort   // the user has stated that the service has no port
-	onNodeKeys // x-torture has keys that only a node can have
-	onBalancer // the command, image or name is that of a balancer
+	onNoPort    // the user has stated that the service has no port
+	onNodeKeys  // x-torture has keys that only a node can have
+	onLookalike // the service has a product's image or name, but not its data or its server
+	onBalancer  // the command, image or name is that of a balancer
 )
 
 // Reasons for a kind that the user has stated.

@@ -33,6 +33,7 @@ type service struct {
 	words   map[string]bool // of its command and the values of env
 
 	seemsHelper bool // without its stated kind, it would be no member of a cluster
+	isWitness   bool // it runs its product's server without the data
 	part        part
 	calls       map[string]uint16 // see reader.addresses
 
