@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -229,9 +230,17 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	if tr.Place.Play != nil {
 		return playExplored(ctx, tr, r, same)
 	}
-	say := func(line string) { c.say(nodename.Services(tr.Manifest.Services).Annotate(secrets.Text(line))) }
+	var launched atomic.Bool
+	say := func(line string) {
+		line = nodename.Services(tr.Manifest.Services).Annotate(secrets.Text(line))
+		c.say(line)
+		if !launched.Load() && !tr.Place.External { // a slow start would leave the hunt silent
+			hunted.Send(hunted.Report{Notice: line})
+		}
+	}
 	setting := run.Setting{Dir: string(r.Dir), Log: log, Say: say, Program: c.program()}
 	world, err := tr.Place.Launch(ctx, tr, setting)
+	launched.Store(true)
 	if left(err) {
 		return fmt.Errorf("%w; %w", err, c.remains(r.Dir))
 	}

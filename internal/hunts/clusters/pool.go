@@ -61,6 +61,7 @@ type Pool struct {
 	outcomes map[uint64]*conduct.Outcome // by seed, until Judged
 	first    *conduct.Outcome            // of the lowest seed with a find, without its history
 	found    []string                    // the kinds of anomalies that runs have shown, except for crashes
+	notices  []string                    // those of the first starts, which the user has seen
 	pace     *pacer
 	peak     int  // greatest number of runs at once so far
 	verdicts bool // some run has reached its end
@@ -227,7 +228,13 @@ func (p *Pool) receiver(seed uint64, awaiting *atomic.Bool) *hunted.Receiver {
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.pace.note(seed, r)
+		switch {
+		case r.Notice == "":
+			p.pace.note(seed, r)
+		case !p.verdicts && !slices.Contains(p.notices, r.Notice): // later starts would repeat the first ones
+			p.notices = append(p.notices, r.Notice)
+			p.cfg.Say(fmt.Sprintf("seed %d: %s", seed, r.Notice))
+		}
 	}}
 }
 

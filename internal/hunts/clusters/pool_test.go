@@ -28,6 +28,9 @@ func TestRunProcess(t *testing.T) {
 	}
 	dir, end := flag.Arg(0), flag.Arg(1)
 	hunted.Send(hunted.Report{Load: histories.Load{Processors: 3, For: time.Second}})
+	if strings.HasPrefix(filepath.Base(dir), "talking-") {
+		hunted.Send(hunted.Report{Notice: "starting " + end})
+	}
 	fmt.Fprintln(os.Stderr, "torture failed:", end)
 	if end == "no-engine" {
 		os.Exit(255)
@@ -118,6 +121,26 @@ func TestSecondTryFollowsOnlyAFailedStart(t *testing.T) {
 		if kept := len(p.storedRuns(s.Seed)); err != nil || s.FailedStart != c.failedStart || failure != c.failure || kept != c.kept {
 			t.Errorf("%s: %+v, %v, with %d runs kept", c.ends, s, err, kept)
 		}
+	}
+}
+
+func TestAHuntShowsEachNoticeOfItsFirstStartsOnce(t *testing.T) {
+	ends, runs := []string{"no-start", "no-start", "valid", "unproven"}, t.TempDir()
+	var notices []string
+	p := NewPool(Config{Clusters: 1, Store: runs, Args: func(seed uint64) []string {
+		return []string{"-test.run=^TestRunProcess$", filepath.Join(runs, fmt.Sprint("talking-", seed)), ends[seed]}
+	}, Say: func(line string) {
+		if strings.Contains(line, "starting") {
+			notices = append(notices, line)
+		}
+	}})
+	for seed := range ends {
+		if _, err := (worker{p}).Simulate(t.Context(), hunt.Request{Manifest: store.Manifest{Seed: uint64(seed)}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := []string{"seed 0: starting no-start", "seed 2: starting valid"}; !slices.Equal(notices, want) {
+		t.Errorf("got %q, want %q", notices, want)
 	}
 }
 

@@ -49,6 +49,8 @@ type Report struct {
 	Over       bool          `json:"over,omitempty"` // the last operation has ended
 	// Awaiting means that the final reads have begun, and go on while data may still arrive.
 	Awaiting bool `json:"awaiting,omitempty"`
+	// Notice is a message for the user about the start of the run's containers, such as a refused login.
+	Notice string `json:"notice,omitempty"`
 }
 
 // Send passes r to the hunt, if there is one.

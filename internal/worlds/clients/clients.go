@@ -72,6 +72,7 @@ type Group struct {
 	padded   padding.Ledger
 	probes   sync.Map // by node: the idle system.Client of Probe
 	surveyed bool     // the user has been told of a built-in client's server
+	refusals []string // those of the set-up that the user has been told of, without their numbers
 }
 
 // New returns a Group without clients.

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/variant"
@@ -20,7 +22,7 @@ func (g *Group) setUp(ctx context.Context, writable []string, turns int, fail fu
 	if len(writable) == 0 {
 		return nil
 	}
-	limit, answers := max(g.bootTime(), g.patience.setup), make([]error, len(writable))
+	limit, answers := g.setupTime(), make([]error, len(writable))
 	for i, giveUp := 0, time.Now().Add(limit); ; i = (i + 1) % len(writable) {
 		done := g.setUpAt(ctx, writable[i], limit/time.Duration(turns))
 		if done.Type == histories.OK {
@@ -40,6 +42,25 @@ func (g *Group) setUp(ctx context.Context, writable []string, turns int, fail fu
 			return fail(fmt.Errorf("the client's setup did not succeed within %v%s. Its last answers:\n%w", limit, advice, errors.Join(answers...)))
 		}
 	}
+}
+
+// setupTime returns the time limit of the set-up.
+func (g *Group) setupTime() time.Duration { return max(g.bootTime(), g.patience.setup) }
+
+// reportRefusal ends the run if node ran before it, since such a server stays as it is. A container may still be creating
+// its users, so the set-up goes on. The user then learns of each refusal at once, unless only its numbers are new.
+func (g *Group) reportRefusal(node string, refusal error) {
+	n, _ := g.cfg.System.Node(node)
+	if n.Address != "" {
+		g.cfg.Fail(fmt.Errorf("%s: %w", n.Address, refusal))
+		return
+	}
+	wording := strings.Join(strings.FieldsFunc(refusal.Error(), unicode.IsDigit), "")
+	if slices.Contains(g.refusals, wording) {
+		return
+	}
+	g.refusals = append(g.refusals, wording)
+	g.cfg.Say(fmt.Sprintf("%s refuses the client: %v. The server may still be initializing, so torture keeps trying for up to %v", node, refusal, g.setupTime()))
 }
 
 // writable returns the nodes to which clients may send writes.
@@ -73,9 +94,8 @@ func (g *Group) setUpAt(ctx context.Context, node string, timeout time.Duration)
 	if c, ok := c.(database.Client); ok && err == nil {
 		g.report(c.Survey())
 	}
-	// A container may still be creating its users, but a system that runs already stays as it is.
-	if n, _ := g.cfg.System.Node(node); n.Address != "" && errors.As(err, new(database.Misconfigured)) {
-		g.cfg.Fail(fmt.Errorf("%s: %w", n.Address, err))
+	if errors.As(err, new(database.Misconfigured)) {
+		g.reportRefusal(node, err)
 	}
 	done, broken := system.Complete(histories.Op{F: "setup", Node: node}, nil, err)
 	if g.cfg.System.Database != "" && err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -117,5 +119,29 @@ func TestFailedSetupEndsTheRun(t *testing.T) {
 		if err == nil || s.failure == nil || !strings.Contains(err.Error(), want) || len(s.calls) != 1 {
 			t.Errorf("%q: got %v, want %q", s.calls, err, want)
 		}
+	}
+}
+
+func TestARefusedLoginIsToldAtOnceAndDoesNotFailAStart(t *testing.T) {
+	var said []string
+	var toldBefore []int // by attempt
+	answers := []error{
+		database.Misconfiguredf("no user app at port 1"), database.Misconfiguredf("no user app at port 22"),
+		errors.New("reset"), database.Misconfiguredf("no database"),
+	}
+	s := &start{answer: func(f, _ string) (err error) {
+		if f == "setup7" {
+			toldBefore = append(toldBefore, len(said))
+		}
+		if len(answers) > 0 {
+			err, answers = answers[0], answers[1:]
+		}
+		return err
+	}}
+	g := s.group(t, system.Node{})
+	g.cfg.Say = func(line string) { said = append(said, line) }
+	err := g.Start(t.Context())
+	if err != nil || !slices.Equal(toldBefore, []int{0, 1, 1, 1, 2}) || !strings.HasPrefix(said[0], "n1 refuses the client: no user app") {
+		t.Errorf("got %v, and the notices %q, of which the attempts followed %v", err, said, toldBefore)
 	}
 }
