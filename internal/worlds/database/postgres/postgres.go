@@ -95,8 +95,9 @@ func New(c database.Config) (database.Driver, error) {
 	return d, nil
 }
 
-// atPrimary begins a query that Pgpool must not send to a standby.
-const atPrimary = "/*NO LOAD BALANCE*/ "
+// atPrimary begins a query that Pgpool must not send to a standby. Pgpool balances no query of several statements, whereas
+// a comment such as NO LOAD BALANCE counts only for SELECT, and only in some settings. SHOW takes no snapshot. Its row is dropped.
+const atPrimary = "SHOW transaction_read_only; "
 
 // create makes the table in one transaction, which waits for the disk even if synchronous_commit is off.
 const create = `SELECT set_config('synchronous_commit', 'local', true) WHERE current_setting('synchronous_commit') = 'off';

@@ -72,10 +72,10 @@ var errUnreplicated = errors.New("the server has stopped waiting for a synchrono
 func (s *session) send(ctx context.Context, sql string, r *sqlclient.Rows) (tag pgconn.CommandTag, err error) {
 	s.unreplicated = false
 	results := s.conn.Exec(ctx, sql)
-	for results.NextResult() {
+	for wanted := !strings.HasPrefix(sql, atPrimary); results.NextResult(); wanted = true {
 		rows := results.ResultReader()
 		for rows.NextRow() {
-			if values := rows.Values(); r != nil && len(values) > 0 {
+			if values := rows.Values(); wanted && r != nil && len(values) > 0 {
 				r.Add(values[0])
 			}
 		}

@@ -95,10 +95,12 @@ func serve(c net.Conn, script func() string) {
 		if query, ok := m.(*pgproto3.Query); ok {
 			answer = &pgproto3.CommandComplete{}
 			switch verb := strings.Fields(query.String)[0]; {
-			case strings.Contains(query.String, "SHOW"):
+			case verb == "SHOW" && !strings.HasPrefix(query.String, atPrimary+"SHOW"):
+			case verb == "SHOW":
+				b.Send(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, 1)})
+				b.Send(answer) // of atPrimary
 				b.Send(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, 1)})
 				b.Send(&pgproto3.DataRow{Values: [][]byte{[]byte("off")}})
-			case query.String == busy:
 			case verb == "BEGIN":
 				status = 'T'
 			case verb == "COMMIT" || status == 'I':

@@ -114,11 +114,19 @@ func TestPostgresBoundsAbandonedWrites(t *testing.T) {
 }
 
 // proxy starts a program with a file of settings, in which HOST and PORT stand for the address that it returns.
+// DIR stands for a folder of its own.
 func proxy(t *testing.T, settings, program string, args ...string) string {
 	address, file := dbserver.FreeAddress(t), filepath.Join(dbserver.Dir(t), "settings")
 	host, port, _ := net.SplitHostPort(address)
-	must(t, os.WriteFile(file, []byte(strings.NewReplacer("HOST", host, "PORT", port).Replace(settings)), 0o644))
-	dbserver.Start(t, dbserver.Unprivileged(exec.Command(dbserver.Program(t, program, program, "/usr/sbin/"+program), append(args, file)...)))
+	must(t, os.WriteFile(file, []byte(strings.NewReplacer("HOST", host, "PORT", port, "DIR", filepath.Dir(file)).Replace(settings)), 0o644))
+	debianPackage := strings.Replace(program, "pgpool", "pgpool2", 1)
+	cmd := dbserver.Unprivileged(exec.Command(dbserver.Program(t, debianPackage, program, "/usr/sbin/"+program), append(args, file)...))
+	dbserver.Start(t, cmd)
+	t.Cleanup(func() { // a killed Pgpool would leave its shared memory behind
+		if program == "pgpool" && cmd.Process.Signal(os.Interrupt) == nil {
+			_ = cmd.Wait() // the signal may be its error
+		}
+	})
 	dbserver.Await(t, program, func() error {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
@@ -193,6 +201,24 @@ func TestPostgresBehindPgBouncer(t *testing.T) {
 	s.Admin("ALTER USER app NOLOGIN")
 	s.Admin("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = 'app'")
 	await(t, func() string { return c.within(time.Second, "write k1 8")[:4] }, "fail")
+}
+
+// Pgpool sends each query that it may balance to the standby, whatever its comments say.
+func TestPostgresBehindPgpool(t *testing.T) {
+	short.Skip(t, "a standby and a pooler")
+	t.Parallel()
+	primary := dbserver.Postgres(t, dbserver.Options{})
+	_, control, _ := net.SplitHostPort(dbserver.FreeAddress(t))
+	settings := "backend_clustering_mode = 'streaming_replication'\nlisten_addresses = 'HOST'\nport = PORT\npcp_listen_addresses = 'HOST'\npcp_port = " + control +
+		"\nsocket_dir = 'DIR'\nunix_socket_directories = 'DIR'\npcp_socket_dir = 'DIR'\npid_file_name = 'DIR/pid'\nlogdir = 'DIR'\npool_passwd = ''\n" +
+		"sr_check_user = 'postgres'\nnum_init_children = 20\nload_balance_mode = on\nallow_sql_comments = on\n"
+	for i, s := range []dbserver.Server{primary, dbserver.PostgresStandby(t, primary)} {
+		host, port, _ := net.SplitHostPort(s.Address)
+		settings += fmt.Sprintf("backend_hostname%d = '%s'\nbackend_port%[1]d = %[3]s\nbackend_weight%[1]d = %[1]d\n", i, host, port)
+	}
+	url := "postgres://postgres@" + proxy(t, settings, "pgpool", "-n", "-f") + "/app?sslmode=disable"
+	connect(t, url, "register").await("leads → true")
+	testWorkloads(t, primary, url)
 }
 
 func TestTLS(t *testing.T) {
