@@ -48,7 +48,10 @@ func New(c database.Config) (database.Driver, error) {
 	}
 	d := &sqlclient.Driver{
 		Config: c, Remedy: remedy, Full: isFull, Table: c.Namespace(), Upsert: "ON DUPLICATE KEY UPDATE v =", Integer: "SIGNED", LaxReplicas: true,
-		TwoPrimaries: "List only one system's servers. Set read_only at each replica, or start its replication and " + seeReplication,
+		// ProxySQL resends a statement whose server has gone, and Galera repeats one after a conflict (wsrep_retry_autocommit).
+		// The answer then says nothing of the first attempt.
+		EnclosesWrites: true,
+		TwoPrimaries:   "List only one system's servers. Set read_only at each replica, or start its replication and " + seeReplication,
 	}
 	if c.URL.Path == "" && !c.Disposable {
 		return nil, errors.New("the URL names no database for torture's table. Add one, as in mysql://USER@HOST/DATABASE")

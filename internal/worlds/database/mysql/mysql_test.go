@@ -151,7 +151,10 @@ func serve(c net.Conn, wsrep, witness string, script func() string) {
 			answer("1047 WSREP has not yet prepared node for application use")
 		case strings.HasPrefix(sql, "SHOW"), strings.HasPrefix(sql, "SELECT"):
 			table([]string{"0", "1", "a"})
-		case sql == "COMMIT", strings.HasPrefix(sql, "INSERT") && !open:
+		case strings.HasPrefix(sql, "INSERT") && !open: // as ProxySQL may, it repeats the write at a server that refuses it
+			script()
+			answer("1290 The server is running with the --read-only option")
+		case sql == "COMMIT":
 			answer(script())
 		default:
 			open = open || sql == "START TRANSACTION"

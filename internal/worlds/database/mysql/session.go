@@ -186,8 +186,7 @@ func (s *session) Begin(ctx context.Context, level dburl.Level) (err error) {
 	return err
 }
 
-// Autocommits is false for Galera, which repeats a single statement after a conflict (wsrep_retry_autocommit).
-// Its error then says nothing of the first attempt.
+// Autocommits is false for Galera, where the start of a transaction makes its reads fresh.
 func (s *session) Autocommits() bool {
 	return s.variables["autocommit"] == "ON" && s.defaultLevel() != dburl.ReadUncommitted && !s.isGalera()
 }

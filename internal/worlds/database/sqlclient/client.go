@@ -149,7 +149,7 @@ func (c *client) sessionMustLead(ctx context.Context) error {
 
 // single calls body, which sends one statement.
 func (c *client) single(ctx context.Context, body func() error) error {
-	if c.enclose || !c.session.Autocommits() {
+	if c.enclose || c.EnclosesWrites && !c.reads || !c.session.Autocommits() {
 		return c.transact(ctx, "", body)
 	}
 	return body()

@@ -60,10 +60,10 @@ func TestMySQL(t *testing.T) {
 	t.Run("demotion during a write of root", func(t *testing.T) {
 		connect(t, s.URL, "register").setUp()
 		defer s.Admin("SET GLOBAL read_only = OFF")
-		for request, want := range map[string]string{`txn - [["w",1,7]]`: "fail: not-leader", "write k1 7": "info: the node may have been demoted before the commit"} {
+		for word, want := range map[string]string{"INSERT": "fail: not-leader", "\x03COMMIT": "info: the node may have been demoted before the commit"} {
 			s.Admin("SET GLOBAL read_only = OFF")
-			relay := connect(t, "mysql://root@"+before(t, s.Address, "INSERT", func() { s.Admin("SET GLOBAL read_only = ON") })+"/app", "register")
-			relay.expect(request + " → " + want)
+			relay := connect(t, "mysql://root@"+before(t, s.Address, word, func() { s.Admin("SET GLOBAL read_only = ON") })+"/app", "register")
+			relay.expect("write k1 7 → " + want)
 		}
 	})
 	t.Run("other defaults", func(t *testing.T) {

@@ -43,6 +43,8 @@ type Driver struct {
 	AsText string
 	// Returning means that INSERT has the clause RETURNING.
 	Returning bool
+	// EnclosesWrites means that even a single write gets a transaction, since a server or a proxy may repeat a statement outside of one.
+	EnclosesWrites bool
 	// LaxReplicas means that a replica may accept a write, and may pass the Guard of its sessions.
 	// The client then calls Session.Leads before each write, and often between reads.
 	LaxReplicas bool
