@@ -107,10 +107,6 @@ func remedy(err error) string {
 		return "Name an existing database in the URL, as in mysql://USER@HOST/DATABASE"
 	case is(err, 1044, 1142, 1143): // access to a database, a table or a column
 		return "Check the name of the database, and GRANT CREATE, DROP, SELECT, INSERT, UPDATE, DELETE on it to the user"
-	case is(err, 1665): // ER_BINLOG_STMT_MODE_AND_ROW_ENGINE
-		return "Add the parameter isolation=repeatable-read, since binlog_format STATEMENT allows no weaker level"
-	case is(err, 8048): // TiDB has neither serializable nor read uncommitted
-		return "Add the parameter isolation=repeatable-read"
 	case errors.Is(err, mysql.ErrNoTLS):
 		return "Leave the parameters of TLS out"
 	case strings.Contains(err.Error(), "remote error: tls"):

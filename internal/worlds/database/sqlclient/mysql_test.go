@@ -134,6 +134,14 @@ func TestMySQLReplica(t *testing.T) {
 	anywhere.expect("read k1 → 9")
 }
 
+func TestMySQLRefusesALevel(t *testing.T) {
+	short.Skip(t, "a further server")
+	t.Parallel()
+	s := dbserver.MySQL(t, dbserver.Options{Args: []string{"--log-bin=log", "--binlog-format=STATEMENT", "--transaction-isolation=READ-COMMITTED"}})
+	testMistakes(t, s, map[string]string{s.URL: "refuses the isolation level default", s.URL + "?isolation=read-uncommitted": "isolation=repeatable-read"})
+	connect(t, s.URL+"?isolation=repeatable-read", "rw-register").setUp().expect(`txn - [["w",1,7]]`)
+}
+
 func TestGalera(t *testing.T) {
 	short.Skip(t, "a cluster of Galera")
 	t.Parallel()

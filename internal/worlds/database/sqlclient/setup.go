@@ -79,19 +79,48 @@ func (c *client) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	err := c.transact(ctx, c.level(), func() error {
-		if err := c.exec(ctx, c.addition(trialKey, []byte("1"))); err != nil {
-			return err
-		}
-		_, err := c.delete(ctx, trialKey, 0)
-		return err
-	})
+	err := c.tryLevel(ctx)
 	if err != nil {
 		return err
 	}
 	server, err := c.session.Describe(ctx)
 	c.survey = c.surveyOf(server)
 	return err
+}
+
+// tryLevel writes at the run's level of isolation. The error is Misconfigured if the server refuses that level, as TiDB, Percona's
+// Galera and Group Replication may. Each has another error for it. So a level counts as refused if it fails both before and
+// after a success at repeatable read, which all of them accept.
+func (c *client) tryLevel(ctx context.Context) error {
+	err := c.tryWrites(ctx, c.level())
+	if !c.mayConcernLevel(err) {
+		return err
+	}
+	control := c.tryWrites(ctx, dburl.RepeatableRead)
+	if control != nil {
+		return err
+	}
+	err = c.tryWrites(ctx, c.level())
+	if !c.mayConcernLevel(err) {
+		return err
+	}
+	return database.Misconfiguredf("the server refuses the isolation level %s: %v. Add the parameter isolation=repeatable-read to the URL", c.level(), err)
+}
+
+// mayConcernLevel reports whether err is an answer of the server that has no known cause.
+func (c *client) mayConcernLevel(err error) bool {
+	return err != nil && !c.session.Broken() && !errors.As(err, new(system.NoEffect))
+}
+
+// tryWrites inserts a row and deletes it, in one transaction.
+func (c *client) tryWrites(ctx context.Context, level dburl.Level) error {
+	return c.transact(ctx, level, func() error {
+		err := c.exec(ctx, c.addition(trialKey, []byte("1")))
+		if err == nil {
+			_, err = c.delete(ctx, trialKey, 0)
+		}
+		return err
+	})
 }
 
 func (c *client) surveyOf(server Server) database.Survey {
