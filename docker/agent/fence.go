@@ -89,7 +89,7 @@ func resolveOpen(ctx context.Context, f control.Fence) (open []egress.Address, e
 			found = append(found, f.Host...)
 		}
 		for _, addr := range found {
-			open = append(open, egress.Address{Range: single(addr.Unmap()), Port: a.Port})
+			open = append(open, egress.Address{Range: egress.Only(addr.Unmap()), Port: a.Port})
 		}
 	}
 	return open, nil
@@ -143,7 +143,7 @@ func installFence(conn *nftables.Conn, table *nftables.Table, priority nftables.
 		}
 	}
 	for _, addr := range f.Host {
-		s.add(check, toRange(single(addr)), jump(block))
+		s.add(check, toRange(egress.Only(addr)), jump(block))
 	}
 	for _, r := range f.Overheard {
 		s.add(check, toRange(r), protocol(unix.IPPROTO_UDP), jump(block))
@@ -164,8 +164,6 @@ func installFence(conn *nftables.Conn, table *nftables.Table, priority nftables.
 
 // unrouted are the destinations that no bridge passes on to another network. Clusters find their members by multicast.
 var unrouted = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("224.0.0.0/4"), netip.MustParsePrefix("255.255.255.255/32")}
-
-func single(addr netip.Addr) netip.Prefix { return netip.PrefixFrom(addr, addr.BitLen()) }
 
 func isIPv4() []expr.Any {
 	return []expr.Any{

@@ -38,8 +38,6 @@ type fences struct {
 // another multicast group only after one of its programs has joined that group on the run's new bridge.
 var broadcast, localGroups = netip.MustParseAddr("255.255.255.255"), netip.MustParsePrefix("224.0.0.0/24")
 
-func only(addr netip.Addr) netip.Prefix { return netip.PrefixFrom(addr, addr.BitLen()) }
-
 // openTo returns the addresses outside the run that the containers with a role may reach.
 func (fs *fences) openTo(role string) (open []egress.Address, err error) {
 	for _, text := range fs.cl.System().Egress[role] {
@@ -104,19 +102,19 @@ func (fs *fences) raise(ctx context.Context, l *Link, role string, settings cont
 		return err
 	}
 	f := control.Fence{Subnets: fs.subnets, Host: fs.host, Open: open, Locked: engine.AdministersNetwork(settings)}
-	f.Overheard = []netip.Prefix{localGroups, only(broadcast)}
+	f.Overheard = []netip.Prefix{localGroups, egress.Only(broadcast)}
 	for _, addr := range fs.broadcasts {
-		f.Overheard = append(f.Overheard, only(addr))
+		f.Overheard = append(f.Overheard, egress.Only(addr))
 		for _, a := range open {
 			if a.Range.Contains(broadcast) {
-				f.Open = append(f.Open, egress.Address{Range: only(addr), Port: a.Port})
+				f.Open = append(f.Open, egress.Address{Range: egress.Only(addr), Port: a.Port})
 			}
 		}
 	}
 	if fs.cl.Podman { // its server for the containers' names listens at the gateway
 		const dnsPort = 53
 		for _, addr := range fs.host {
-			f.Open = append(f.Open, egress.Address{Range: only(addr), Port: dnsPort})
+			f.Open = append(f.Open, egress.Address{Range: egress.Only(addr), Port: dnsPort})
 		}
 	}
 	ctx, cancel := engine.WithTimeout(ctx, fs.cl.Engine, engine.Timeout)

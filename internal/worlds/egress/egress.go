@@ -43,6 +43,9 @@ type Address struct {
 	Port  uint16       `json:"port,omitempty"` // 0: all ports, and all other protocols
 }
 
+// Only returns the range that has only addr.
+func Only(addr netip.Addr) netip.Prefix { return netip.PrefixFrom(addr, addr.BitLen()) }
+
 // Parse returns the address in text. Its error says what is wanted instead, and does not quote text.
 func Parse(text string) (Address, error) {
 	var a Address
