@@ -16,6 +16,8 @@ func TestMistakenFlags(t *testing.T) {
 		"--at mongodb://app:MadeUp-2@127.0.0.1":                                       "no built-in client for mongodb://",
 		"--at postgres://app:MadeUp-3/x@127.0.0.1/app":                                "%2F",
 		"--at postgres://app:MadeUp-4@127.0.0.1/app?sslmod=require":                   "unknown parameter sslmod",
+		"--at 127.0.0.1:1 --client Host=127.0.0.1;Password=MadeUp-10":                 "does not read this form",
+		"--at 127.0.0.1:1,password=MadeUp-11,ssl=True --client ./client":              "Leave out --client",
 		"--at redis://127.0.0.1,127.0.0.1:6379":                                       "named twice",
 		"--at redis://127.0.0.1?isolation=serializable":                               "no isolation levels",
 		"--at redis://127.0.0.1 --client ./client":                                    "Leave out --client",

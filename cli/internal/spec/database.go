@@ -20,7 +20,7 @@ import (
 
 // This file has the settings for a built-in client, which a URL in --at or --client selects.
 
-// addressList is the field of --at. It is a commaList that keeps a URL whole, since a piece of its password would go unmasked.
+// addressList is the field of --at. It is a commaList that keeps a connection string whole, since a piece of its password would go unmasked.
 type addressList []string
 
 // listValue is the value of a flag with a list.

@@ -36,7 +36,7 @@ func firstPieces(arg string, spans []span) (pieces []span) {
 
 var (
 	// databaseURL matches the start of an argument that is the URL of a database, or of the next one in its list.
-	databaseURL = regexp.MustCompile(`(?i)(?:^(?:--[\w-]+=)?|,)\s*(?:jdbc:)?(?:postgres|mysql|mariadb|redis|valkey|sentinel|etcd)[\w+-]*://`)
+	databaseURL = regexp.MustCompile(`(?i)(?:^(?:--[\w-]+=)?|,)\s*(?:(?:jdbc|r2dbc):(?:[\w-]+:)?)?(?:post|pg|cockroach|mysql|mariadb|trilogy|redis|valkey|sentinel|etcd)[\w+:-]*://`)
 	// wholeLogin matches the rest of such a URL, with its password.
 	wholeLogin = regexp.MustCompile(`(?s)^[^:/@]*:(.+)@`)
 	// A login without a colon is a password if the URL is one of Redis.
@@ -49,7 +49,7 @@ var (
 func inDatabaseURL(arg string) (spans []span) {
 	starts := databaseURL.FindAllStringIndex(arg, -1)
 	if starts == nil || starts[0][0] > 0 {
-		return nil
+		return inConnectionString(arg)
 	}
 	end := len(arg)
 	for _, start := range slices.Backward(starts) {
@@ -62,6 +62,22 @@ func inDatabaseURL(arg string) (spans []span) {
 		end = start[0]
 	}
 	return spans
+}
+
+var (
+	// goLogin matches an argument that is a data source name of MySQL's Go driver, with its password.
+	goLogin = regexp.MustCompile(`(?s)^(?:--[\w-]+=)?\s*[\w.@-]+:(.+)@(?:tcp[46]?\(|unix\(|/)`)
+	// settingsStart matches the start of an argument with the settings of libpq or StackExchange.Redis, and passwordSetting matches one of them.
+	settingsStart   = regexp.MustCompile(`^(?:--[\w-]+=)?\s*(?:(?:host|hostaddr|port|dbname|user|password|ssl\w+)\s*=|[\w.:,\[\]-]+,\s*\w+=)`)
+	passwordSetting = regexp.MustCompile(`(?i)password\s*=\s*(?:'((?:\\.|[^'\\])+)'|((?:\\.|[^\s'])(?:\\.|\S)*))`)
+)
+
+// inConnectionString returns the passwords of an argument that is a connection string, but no URL. The rules of a shell do not end them.
+func inConnectionString(arg string) []span {
+	if settingsStart.MatchString(arg) {
+		return append(matchesOf(passwordSetting, arg), matchesOf(goLogin, arg)...)
+	}
+	return matchesOf(goLogin, arg)
 }
 
 // Args returns a copy of the arguments of torture, masked as by Command.

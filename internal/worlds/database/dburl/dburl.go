@@ -1,5 +1,5 @@
-// Package dburl parses the URLs of the databases for which torture has built-in clients. It connects to
-// nothing. docs/reference/databases.md lists the forms.
+// Package dburl parses the URLs and other connection strings of the databases for which torture has built-in clients. It
+// connects to nothing. docs/reference/databases.md lists the forms.
 package dburl
 
 import (
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -39,10 +40,10 @@ var schemes = []struct {
 	form  form
 	port  int
 }{
-	{"postgres postgresql", form{Protocol: Postgres}, 5432},
-	{"mysql mariadb", form{Protocol: MySQL}, 3306},
+	{"postgres postgresql pgsql postgis pgx pgx5 cockroachdb cockroach", form{Protocol: Postgres}, 5432},
+	{"mysql mariadb mysql2 trilogy", form{Protocol: MySQL}, 3306},
 	{"redis valkey redis+cluster redis-cluster", form{Protocol: Redis}, 6379},
-	{"rediss valkeys rediss+cluster", form{Protocol: Redis, TLS: true}, 6379},
+	{"rediss valkeys rediss+cluster redis+tls redis+ssl", form{Protocol: Redis, TLS: true}, 6379},
 	{"redis+sentinel redis-sentinel valkey+sentinel sentinel", form{Protocol: Redis, Sentinel: true}, 26379},
 	{"rediss+sentinel rediss-sentinel valkeys+sentinel", form{Protocol: Redis, TLS: true, Sentinel: true}, 26379},
 	{"etcd etcd3 etcd+http", form{Protocol: Etcd}, 2379},
@@ -66,16 +67,24 @@ func New(p Protocol, sentinel bool) URL {
 	return URL{form: form{Protocol: p, Sentinel: sentinel}, Params: url.Values{}}
 }
 
-var schemePrefix = regexp.MustCompile(`^(?i:jdbc:)?([A-Za-z][A-Za-z0-9+.-]*)://`)
+var (
+	// schemePrefix matches the start of a URL. One of its groups has the scheme. In Java, a wrapper may precede that, and a mode may follow it.
+	schemePrefix = regexp.MustCompile(`^(?i:(?:jdbc|r2dbc):(?:aws-wrapper:|pool:)?([\w+.-]+)(?::\w+)*|([a-z][a-z0-9+.-]*))://`)
+	// etcdEndpoint matches a URL as etcdctl takes it, if its port shows that protocol.
+	etcdEndpoint = regexp.MustCompile(`^https?://[^/]*:\d?2379(?:[/?,]|$)`)
+	// transport matches an end of a scheme that names no driver, but another way to the server.
+	transport = regexp.MustCompile(`srv|ssl|tls|unix|socket|http`)
+)
 
-// Is reports whether text begins like a URL of any scheme. No useful shell command and no address does.
-func Is(text string) bool { return schemePrefix.MatchString(strings.TrimSpace(text)) }
-
-// Parse returns the URL in text. Commas separate its hosts, or several URLs that differ only in their
+// Parse returns the URL for a connection string. Commas separate its hosts, or several URLs that differ only in their
 // hosts. An error never quotes the login or a parameter's value, which may be a password.
 func Parse(text string) (URL, error) {
 	var u URL
-	for i, one := range split(strings.TrimSpace(text)) {
+	text, err := asURL(strings.TrimSpace(text))
+	if err != nil {
+		return u, err
+	}
+	for i, one := range split(text) {
 		next, err := parseOne(one)
 		switch {
 		case err != nil:
@@ -91,9 +100,9 @@ func Parse(text string) (URL, error) {
 	return u, nil
 }
 
-// split returns the URLs in a list with commas.
+// split returns the URLs in a list with commas. Celery has semicolons between those of Sentinels.
 func split(text string) (urls []string) {
-	for i, piece := range strings.Split(text, ",") {
+	for i, piece := range strings.Split(strings.ReplaceAll(text, ";sentinel://", ",sentinel://"), ",") {
 		if _, unknown := formIn(strings.TrimSpace(piece)); i == 0 || unknown == nil { // any other piece may be part of a password
 			urls = append(urls, strings.TrimSpace(piece))
 		} else {
@@ -105,6 +114,15 @@ func split(text string) (urls []string) {
 
 // errReserved is the error of a URL whose login cannot be told from its other parts.
 var errReserved = errors.New("the URL cannot be read. In a user's name, a password or a parameter, write / as %2F, ? as %3F, @ as %40, ; as %3B and % as %25")
+
+var (
+	// loginParam matches a parameter that may have an unescaped @, as the names of Azure's users do.
+	loginParam = regexp.MustCompile(`(?:^|&)(?:user|password)=[^&]*`)
+	// strayParam matches a parameter within a path, whose value may be a password.
+	strayParam = regexp.MustCompile(`[;&]\w[\w-]*=`)
+	// goAddress matches the host of MySQL's Go driver.
+	goAddress = regexp.MustCompile(`^tcp[46]?\((.*)\)$`)
+)
 
 // parseOne parses a single URL. Package url cannot, since it refuses several hosts with ports.
 func parseOne(text string) (u URL, err error) {
@@ -126,8 +144,11 @@ func parseOne(text string) (u URL, err error) {
 	u.Password, errs[1] = url.PathUnescape(password)
 	u.Path, errs[2] = url.PathUnescape(path)
 	u.Params, errs[3] = url.ParseQuery(strings.ReplaceAll(query, "+", "%2B")) // the protocols' tools keep a plus sign
-	if cmp.Or(errs[:]...) != nil || strings.Contains(path+query, "@") {
+	if cmp.Or(errs[:]...) != nil || strings.Contains(path+loginParam.ReplaceAllString(query, ""), "@") {
 		return URL{}, errReserved
+	}
+	if strayParam.MatchString(path) {
+		return URL{}, errors.New("the path of the URL has parameters. Begin them with ?, and put & between them")
 	}
 	if len(u.Params["host"]) > 1 || len(u.Params["port"]) > 1 { // SQLAlchemy takes all, and psql only the last
 		return URL{}, errors.New("the URL repeats the parameter host or port, which drivers read differently. List the hosts with commas, as in postgres://app@db1:5432,db2:5432/app")
@@ -140,11 +161,15 @@ func parseOne(text string) (u URL, err error) {
 		u.Path = cmp.Or(u.take("dbname"), u.Path)
 	}
 	u.Path = strings.TrimRight(u.Path, "/")
-	u.Hosts, err = hostsOf(overridden(authority[at+1:], u.take("host"), u.take("port")))
+	u.Hosts, err = hostsOf(overridden(goAddress.ReplaceAllString(authority[at+1:], "$1"), bracketed(u.take("host")), u.take("port")))
 	if err != nil {
 		return URL{}, err
 	}
-	return u, u.checkOwnParams()
+	if strings.HasPrefix(text, "jdbc:postgresql") && u.Params.Get("ssl") == "true" && !u.Params.Has("sslmode") { // as in that driver
+		u.Params.Set("sslmode", "verify-full")
+	}
+	err = u.foldTLS()
+	return u, cmp.Or(err, u.checkOwnParams())
 }
 
 // formIn returns the form of the scheme that begins text. That of an SQL protocol may end with the name of a driver, as in mysql+pymysql.
@@ -153,15 +178,22 @@ func formIn(text string) (form, error) {
 	if match == nil {
 		return form{}, errors.New("want a URL such as postgres://USER@HOST/DATABASE")
 	}
-	scheme := strings.ToLower(match[1])
-	base, _, _ := strings.Cut(scheme, "+")
+	scheme := strings.ToLower(match[1] + match[2])
+	if etcdEndpoint.MatchString(text) {
+		scheme = "etcd+" + scheme
+	}
+	base, driver, _ := strings.Cut(scheme, "+")
+	if transport.MatchString(driver) {
+		base = scheme
+	}
 	for _, s := range schemes {
 		names := strings.Fields(s.names)
 		if slices.Contains(names, scheme) || s.form.Protocol.IsSQL() && slices.Contains(names, base) {
 			return s.form, nil
 		}
 	}
-	return form{}, fmt.Errorf("torture has no built-in client for %s://, only for postgres://, mysql://, redis://, redis+sentinel:// and etcd://. Any other system needs a client program: pass --client COMMAND", scheme)
+	return form{}, fmt.Errorf("torture has no built-in client for %s://. If the server speaks one of these protocols, begin the URL with postgres://, mysql://, redis://, redis+sentinel:// or etcd://, "+
+		"and for TLS with rediss:// or etcds://. Otherwise pass --client COMMAND", scheme)
 }
 
 // IsSQL reports whether the clients of p send SQL.
@@ -190,6 +222,18 @@ func overridden(authority, host, port string) (list, ports string) {
 	return cmp.Or(host, strings.Join(names, ",")), cmp.Or(port, strings.Join(numbers, ","))
 }
 
+// bracketed returns a list of hosts with brackets around each address of IPv6. It lacks them in a parameter or a variable.
+func bracketed(list string) string {
+	hosts := strings.Split(list, ",")
+	for i, host := range hosts {
+		address, _ := netip.ParseAddr(host) // a name gives the zero value
+		if address.Is6() {
+			hosts[i] = "[" + host + "]"
+		}
+	}
+	return strings.Join(hosts, ",")
+}
+
 // hostPattern matches HOST, HOST:PORT and :PORT. An address of IPv6 has brackets.
 var hostPattern = regexp.MustCompile(`^(\w[\w.-]*|\[[\w:.%]+\])?(?::(\d{1,5}))?$`)
 
@@ -213,7 +257,7 @@ func hostsOf(list, ports string) (hosts []string, err error) {
 		}
 		match := hostPattern.FindStringSubmatch(host)
 		if match == nil || host == "" || match[2] != "" && !isPort(match[2]) { // it may be a part of a password, so no error quotes it
-			return nil, fmt.Errorf("host number %d of the URL is not of the form HOST or HOST:PORT. In a password, write / as %%2F and ? as %%3F", i+1)
+			return nil, fmt.Errorf("host number %d of the URL is not of the form HOST or HOST:PORT. List the hosts as in db1:5432,[2001:db8::1]:5432", i+1)
 		}
 		hosts = append(hosts, host)
 	}
@@ -252,7 +296,11 @@ var hostVariables = map[Protocol][2]string{Postgres: {"PGHOST", "PGPORT"}, MySQL
 // it is localhost or the usual port.
 func (u URL) Addresses(getenv func(string) string) (addresses []string, err error) {
 	variables := hostVariables[u.Protocol]
-	list := cmp.Or(strings.Join(u.Hosts, ","), getenv(variables[0]), "localhost")
+	list := cmp.Or(strings.Join(u.Hosts, ","), bracketed(getenv(variables[0])), "localhost")
+	lacksPort := func(host string) bool { _, port := Split(host); return port == "" }
+	if u.Protocol == Postgres && len(u.Hosts) > 1 && slices.ContainsFunc(u.Hosts, lacksPort) && cmp.Or(getenv("PGPORT"), "5432") != "5432" {
+		return nil, errors.New("psql ignores PGPORT if a URL lists several hosts, but other drivers do not. Give each host its port, as in db1:5432,db2:5432")
+	}
 	hosts, err := hostsOf(list, cmp.Or(getenv(variables[1]), strconv.Itoa(u.Port())))
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", variables[0], variables[1], err)
@@ -287,8 +335,10 @@ func (u URL) Passwords() (all []string) {
 	return slices.DeleteFunc(append(all, u.Password), func(p string) bool { return p == "" })
 }
 
+var passwordName = regexp.MustCompile(`(?i)password|(?:^auth|pass|pwd|secret|token)$`)
+
 func namesPassword(name string, _ []string) bool {
-	return strings.Contains(strings.ToLower(name), "password")
+	return passwordName.MatchString(name)
 }
 
 // WithoutPasswords returns u without any of its Passwords.
@@ -310,7 +360,7 @@ func (u URL) String() string {
 	}
 	text += strings.Join(u.Hosts, ",")
 	if u.Path != "" {
-		text += strings.NewReplacer("@", "%40", ",", "%2C").Replace((&url.URL{Path: "/" + u.Path}).EscapedPath())
+		text += strings.NewReplacer("@", "%40", ",", "%2C", ";", "%3B", "&", "%26").Replace((&url.URL{Path: "/" + u.Path}).EscapedPath())
 	}
 	if query := u.Params.Encode(); query != "" {
 		text += "?" + strings.NewReplacer("+", "%20", "%2F", "/").Replace(query)

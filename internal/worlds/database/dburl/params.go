@@ -2,8 +2,6 @@ package dburl
 
 import (
 	"fmt"
-	"maps"
-	"net/url"
 	"slices"
 	"strings"
 )
@@ -52,14 +50,6 @@ func (u URL) Isolation() Level { return LevelOf(u.Params.Get(IsolationParam)) }
 
 // ReadsAnywhere reports whether each node serves reads from its own copy, which may be stale.
 func (u URL) ReadsAnywhere() bool { return u.Params.Get(ReadsParam) == AtAnyNode }
-
-// DriverParams returns a copy of the parameters without torture's own.
-func (u URL) DriverParams() url.Values {
-	params := maps.Clone(u.Params)
-	params.Del(IsolationParam)
-	params.Del(ReadsParam)
-	return params
-}
 
 func (u URL) checkOwnParams() error {
 	switch reads := u.Params.Get(ReadsParam); {

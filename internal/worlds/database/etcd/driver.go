@@ -64,9 +64,13 @@ func variableOf(flag string) string {
 // tlsOf returns the settings of TLS, also as flags of etcdctl. They are nil if nothing asks for TLS. Each parameter is
 // such a flag, and has its variable.
 func tlsOf(config database.Config) (*tls.Config, map[string]string, error) {
-	params, flags := config.URL.DriverParams(), map[string]string{}
+	params, err := config.URL.Settings("cacert", "cert", "key", "insecure-skip-tls-verify")
+	if err != nil {
+		return nil, nil, err
+	}
+	flags := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		if params.Get(name) == "" { // as in etcdctl, since an unset variable of a script must not turn TLS off
+		if params[name] == "" { // as in etcdctl, since an unset variable of a script must not turn TLS off
 			return nil, nil, fmt.Errorf("the parameter %s is empty: give it a value, or leave it out", name)
 		}
 	}
@@ -76,8 +80,7 @@ func tlsOf(config database.Config) (*tls.Config, map[string]string, error) {
 	}
 	demanded := config.URL.TLS || len(params) > 0 || !allowsPlain
 	take := func(name string) string {
-		defer params.Del(name)
-		flags[name] = cmp.Or(params.Get(name), config.Getenv(variableOf(name)))
+		flags[name] = cmp.Or(params[name], config.Getenv(variableOf(name)))
 		return flags[name]
 	}
 	files := database.TLSFiles{Authority: take("cacert"), Certificate: take("cert"), Key: take("key")}
@@ -85,8 +88,6 @@ func tlsOf(config database.Config) (*tls.Config, map[string]string, error) {
 	switch {
 	case err != nil:
 		return nil, nil, errors.New("the parameter insecure-skip-tls-verify, or ETCDCTL_INSECURE_SKIP_TLS_VERIFY, must be true or false")
-	case len(params) > 0:
-		return nil, nil, fmt.Errorf("etcd has no parameter %q: want cacert, cert, key, insecure-skip-tls-verify or reads", slices.Min(slices.Collect(maps.Keys(params))))
 	case !demanded && !trustsAll && files == database.TLSFiles{}:
 		return nil, nil, nil
 	}

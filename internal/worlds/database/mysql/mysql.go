@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os/user"
 	"slices"
@@ -19,25 +18,11 @@ import (
 	"github.com/torture-harness/torture/system"
 )
 
-// obeyed and ignored name the parameters, in lower case and without dashes or underscores. The ignored ones tune other drivers,
-// and none of them may ask for security.
-var (
-	obeyed  = strings.Fields("sslmode sslca sslcert sslkey tls allowpublickeyretrieval")
-	ignored = strings.Fields("charset collation parsetime loc timeout connecttimeout readtimeout writetimeout servertimezone")
-)
-
 // New returns the driver of a run. It connects to nothing.
 func New(c database.Config) (database.Driver, error) {
-	params := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(c.URL.DriverParams())) {
-		plain := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(name))
-		if !slices.Contains(obeyed, plain) && !slices.Contains(ignored, plain) {
-			return nil, fmt.Errorf("the URL has the unknown parameter %s: want isolation, reads, ssl-mode, ssl-ca, ssl-cert, ssl-key or tls", name)
-		}
-		if other, repeated := params[plain]; repeated && other != c.URL.Params.Get(name) {
-			return nil, fmt.Errorf("the URL has the parameter %s in two spellings. Pass only one of them", name)
-		}
-		params[plain] = c.URL.Params.Get(name)
+	params, err := c.URL.Settings("ssl-mode", "ssl-ca sslrootcert serverSslCert", "ssl-cert", "ssl-key", "tls", "allowPublicKeyRetrieval", "allowNativePasswords")
+	if err != nil {
+		return nil, err
 	}
 	mode, secure, err := tlsOf(params)
 	if home := c.Getenv("HOME"); err == nil && mode == "" && home != "" {
@@ -68,6 +53,7 @@ func New(c database.Config) (database.Driver, error) {
 		base.User = cmp.Or(base.User, c.Getenv("USER"), u.Username)
 	}
 	base.User, base.Net, base.Logger = cmp.Or(base.User, "root"), "tcp", &mysql.NopLogger{}
+	base.AllowNativePasswords = !slices.Contains([]string{"false", "0"}, strings.ToLower(params["allowNativePasswords"]))
 	base.ClientFoundRows = true // a compare-and-set to the same value changes no row
 	base.AllowFallbackToPlaintext = mode == "" || mode == preferred
 	d.Login = func(e system.Endpoint) (sqlclient.Login, error) {
@@ -113,7 +99,7 @@ func remedy(err error) string {
 		return "Check the parameters ssl-cert and ssl-key"
 	case strings.HasPrefix(err.Error(), "tls: "):
 		return "Let the server offer TLS 1.2 or later"
-	case is(err, 1251), errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword):
+	case is(err, 1251), errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrNativePassword):
 		return "Name a user whose plugin is mysql_native_password, caching_sha2_password or ed25519"
 	}
 	return ""

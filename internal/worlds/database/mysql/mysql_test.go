@@ -33,7 +33,7 @@ func TestBadParameters(t *testing.T) {
 		"": "names no database", "/app?sslmod=x": "unknown parameter sslmod", "/app?ssl_mode=always": "ssl-mode must be", "/app?tls=custom": "tls must be",
 		"/app?ssl-ca=/absent": "/absent", "/app?sslMode=required&parseTime=true": "<nil>", "/app?tls=true": "<nil>",
 		"/app?sslMode=verify-ca": "needs an authority", "/app?ssl-mode=VERIFY_IDENTITY": "needs an authority", "/app?ssl-mode=DISABLED&tls=true": "disagree",
-		"/app?ssl-mode=REQUIRED&sslMode=DISABLED": "two spellings", "/app?allowPublicKeyRetrieval=false": "cannot obey", "/app?allowPublicKeyRetrieval=true": "<nil>",
+		"/app?ssl-ca=a&sslCa=b": "one setting", "/app?allowPublicKeyRetrieval=false": "cannot obey", "/app?allowPublicKeyRetrieval=true": "<nil>",
 	} {
 		if _, err := driverOf("mysql://app@db" + rest); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", rest, err, want)

@@ -25,22 +25,22 @@ var driverModes = map[string]string{"false": disabled, "preferred": preferred, "
 // tlsOf returns the ssl-mode, which is "" if params say nothing of it, and the settings of TLS without the server's name.
 func tlsOf(params map[string]string) (mode string, config *tls.Config, err error) {
 	spelled := func(mode string) string { return strings.ToUpper(strings.ReplaceAll(mode, "-", "_")) }
-	own, drivers := spelled(params["sslmode"]), spelled(cmp.Or(driverModes[params["tls"]], params["tls"]))
+	own, drivers := params["ssl-mode"], spelled(cmp.Or(driverModes[params["tls"]], params["tls"]))
 	mode = cmp.Or(own, drivers)
-	if params["sslca"] != "" && (mode == "" || mode == required) {
+	if params["ssl-ca"] != "" && (mode == "" || mode == required) {
 		mode = verifyCA
 	}
 	switch {
 	case !slices.Contains([]string{"", disabled, preferred, required, verifyCA, verifyIdentity}, mode):
-		return "", nil, errors.New("the parameter ssl-mode must be DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY, and tls must be false, preferred, skip-verify or true")
+		return "", nil, errors.New("the parameter tls must be false, preferred, skip-verify or true")
 	case own != "" && drivers != "" && own != drivers:
 		return "", nil, errors.New("the parameters ssl-mode and tls disagree. Pass only one of them")
-	case params["sslca"] == "" && (mode == verifyCA || mode == verifyIdentity && params["tls"] != "true"):
+	case params["ssl-ca"] == "" && (mode == verifyCA || mode == verifyIdentity && params["tls"] != "true"):
 		return "", nil, fmt.Errorf("ssl-mode=%s needs an authority's certificate, as in the tool mysql. Name its file in the parameter ssl-ca, or pass tls=true for a public one", mode)
-	case strings.EqualFold(params["allowpublickeyretrieval"], "false") && slices.Contains([]string{"", disabled, preferred}, mode):
+	case strings.EqualFold(params["allowPublicKeyRetrieval"], "false") && slices.Contains([]string{"", disabled, preferred}, mode):
 		return "", nil, errors.New("without TLS, torture cannot obey allowPublicKeyRetrieval=false. Pass ssl-mode=REQUIRED, or leave that parameter out")
 	}
-	config, err = (database.TLSFiles{Authority: params["sslca"], Certificate: params["sslcert"], Key: params["sslkey"]}).Load()
+	config, err = (database.TLSFiles{Authority: params["ssl-ca"], Certificate: params["ssl-cert"], Key: params["ssl-key"]}).Load()
 	if err != nil {
 		return "", nil, err
 	}

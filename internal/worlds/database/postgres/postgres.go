@@ -35,11 +35,6 @@ var variables = map[string]string{
 // unread are the variables by which psql would reach another server than torture, or with other settings of TLS.
 var unread = []string{"PGSERVICE", "PGHOSTADDR"}
 
-// ignored are the parameters of libpq and other drivers that choose among hosts, or that tune a connection.
-// Each client stays at its node, and the run limits its waits.
-var ignored = strings.Fields(`target_session_attrs load_balance_hosts targetServerType loadBalanceHosts connect_timeout client_encoding pgbouncer
-	fallback_application_name keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout`)
-
 // homeFiles has the files in the user's home that libpq reads by default.
 var homeFiles = map[string]string{
 	"passfile": ".pgpass", "sslrootcert": ".postgresql/root.crt", "sslcert": ".postgresql/postgresql.crt", "sslkey": ".postgresql/postgresql.key",
@@ -71,7 +66,7 @@ func New(c database.Config) (database.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	lockTimeout, err := strconv.ParseUint(cmp.Or(c.URL.Params.Get(LockTimeoutParam), "50"), 10, 31)
+	lockTimeout, err := strconv.ParseUint(settings[LockTimeoutParam], 10, 31)
 	if err != nil {
 		return nil, fmt.Errorf("the parameter %s must be a number of milliseconds, or 0", LockTimeoutParam)
 	}
@@ -105,14 +100,11 @@ const create = `SELECT set_config('synchronous_commit', 'local', true) WHERE cur
 
 const createTable = "CREATE TABLE IF NOT EXISTS %s (k bigint, e bigint, v text NOT NULL, PRIMARY KEY (k, e))"
 
-// settingsOf returns a value for each setting that pgconn would otherwise take from the environment of the process.
+// settingsOf returns a value for each setting that pgconn would otherwise take from the environment of the process, and for LockTimeoutParam.
 func settingsOf(c database.Config) (map[string]string, error) {
-	params := c.URL.DriverParams()
-	for _, name := range slices.Sorted(maps.Keys(params)) {
-		if variables[name] == "" && name != LockTimeoutParam && !slices.Contains(ignored, name) {
-			return nil, fmt.Errorf("the URL has the unknown parameter %s: want isolation, reads, %s, %s. Pass a setting of the server as in options=-c%%20search_path%%3Dtests",
-				name, LockTimeoutParam, strings.Join(slices.Sorted(maps.Keys(variables)), ", "))
-		}
+	params, err := c.URL.Settings(append(slices.Sorted(maps.Keys(variables)), LockTimeoutParam, "search_path schema currentSchema")...)
+	if err != nil {
+		return nil, fmt.Errorf("%w. Pass a setting of the server as in options=-c%%20work_mem%%3D8MB", err)
 	}
 	for _, variable := range unread {
 		if c.Getenv(variable) != "" {
@@ -121,10 +113,13 @@ func settingsOf(c database.Config) (map[string]string, error) {
 	}
 	s := map[string]string{
 		"user": cmp.Or(c.URL.User, c.Getenv("PGUSER")), "password": cmp.Or(c.URL.Password, c.Getenv("PGPASSWORD")), "dbname": cmp.Or(c.URL.Path, c.Getenv("PGDATABASE")),
-		"target_session_attrs": "any", "connect_timeout": "0", "min_protocol_version": "", "max_protocol_version": "",
+		LockTimeoutParam: cmp.Or(params[LockTimeoutParam], "50"), "target_session_attrs": "any", "connect_timeout": "0", "min_protocol_version": "", "max_protocol_version": "",
 	}
 	for name, variable := range variables {
-		s[name] = cmp.Or(params.Get(name), c.Getenv(variable), homeFile(c, name))
+		s[name] = cmp.Or(params[name], c.Getenv(variable), homeFile(c, name))
+	}
+	if path := params["search_path"]; path != "" {
+		s["options"] += " -c search_path=" + strings.NewReplacer(`\`, `\\`, " ", `\ `).Replace(path)
 	}
 	if strings.HasPrefix(c.Getenv("PGREQUIRESSL"), "1") { // the predecessor of PGSSLMODE
 		s["sslmode"] = cmp.Or(s["sslmode"], "require")
@@ -142,6 +137,7 @@ func settingsOf(c database.Config) (map[string]string, error) {
 // parse returns the settings for one host, which decides the password in a passfile and the name in a certificate.
 func parse(settings map[string]string, host, port string) (*pgconn.Config, error) {
 	settings = maps.Clone(settings)
+	delete(settings, LockTimeoutParam) // it is no setting of the session
 	strict, err := takeStrictness(settings)
 	if err != nil {
 		return nil, err
@@ -188,7 +184,7 @@ func remedy(err error) string {
 	case code == errPrivilege, code == "3F000":
 		return "The user must be able to connect and to create a table: GRANT CREATE ON SCHEMA public TO the user, or give it a schema of its name"
 	case code == "42704", code == "22023", code == "08P01" && has("unsupported startup parameter"):
-		return "Check the parameter options and the variable PGOPTIONS"
+		return "Check the parameters options and schema, and the variable PGOPTIONS"
 	case code == "53300":
 		return "The server has no connection left for a run. Raise max_connections, or the CONNECTION LIMIT of the user or the database"
 	case has("server refused TLS"):

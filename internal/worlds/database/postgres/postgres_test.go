@@ -29,6 +29,7 @@ func TestOnlyGetenvShowsTheEnvironment(t *testing.T) {
 	}{
 		{"postgres://", os.Getenv, "ann:filed/shop tls=true map[options:-c a=b]"},
 		{`postgres://bob:it's%5C@/app?sslmode=disable&target_session_attrs=read-write`, os.Getenv, `bob:it's\/app tls=false map[options:-c a=b]`},
+		{"postgres://?currentSchema=a,%20b&ApplicationName=c&lock_timeout=7", os.Getenv, `ann:filed/shop tls=true map[application_name:c options:-c a=b -c search_path=a,\ b]`},
 		{"postgres://", func(string) string { return "" }, "postgres:/postgres tls=false map[]"},
 	} {
 		u, err := dburl.Parse(c.url)
@@ -79,7 +80,7 @@ func TestNoVariableOfSecurityIsIgnored(t *testing.T) {
 
 func TestBadParameters(t *testing.T) {
 	for query, want := range map[string]string{
-		"sslmod=require": "unknown parameter sslmod", "sslmode=always&sslpassword=secret": "sslmode is invalid", "sslrootcert=/absent": "/absent", "lock_timeout=1s": "milliseconds",
+		"sslmod=require": "unknown parameter sslmod", "sslmode=always&sslpassword=secret": "sslmode must be", "sslrootcert=/absent": "/absent", "lock_timeout=1s": "milliseconds",
 		"sslmode=verify-ca": "needs an authority", "sslmode=verify-full": "sslrootcert=system", "gssencmode=require": "GSSAPI", "ssl_min_protocol_version=1.3": "TLSv1.3",
 	} {
 		u, err := dburl.Parse("postgres://app:secret@db/app?" + query)

@@ -37,36 +37,34 @@ type driver struct {
 
 type login struct{ user, password string }
 
-// spellings has the parameters' names in redis-py, with those in redis-cli.
-var spellings = map[string]string{"ssl_ca_certs": "cacert", "ssl_certfile": "cert", "ssl_keyfile": "key", "username": "user"}
+// known has the parameters. Their names are those of redis-cli, which those of redis-py and other drivers follow.
+var known = []string{
+	"cacert ssl_ca_certs", "cert ssl_certfile", "key ssl_keyfile", "sni sslhost", "insecure skip_verify", "ssl_cert_reqs",
+	"sentinel_username", "sentinel_password", "db database defaultDatabase", "proxy", "user username",
+}
 
 var (
 	tlsParams      = []string{"cacert", "cert", "key", "sni", "insecure", "ssl_cert_reqs"}
 	sentinelParams = []string{"sentinel_username", "sentinel_password"}
-	otherParams    = []string{"db", "proxy", "user"}
 )
 
 // New returns the driver of a URL. It connects to nothing.
 func New(c database.Config) (database.Driver, error) {
-	d := &driver{Config: c, params: map[string]string{}, failoverPatience: failoverPatience}
-	given := c.URL.DriverParams()
-	for _, spelled := range slices.Sorted(maps.Keys(given)) {
-		name := cmp.Or(spellings[spelled], spelled)
-		earlier, repeated := d.params[name]
-		switch known := slices.Concat(tlsParams, sentinelParams, otherParams); {
-		case !slices.Contains(known, name):
-			return nil, fmt.Errorf("the client of Redis has no parameter %q: want reads, %s", name, strings.Join(known, ", "))
-		case slices.Contains(tlsParams, name) && !c.URL.TLS:
-			return nil, fmt.Errorf("the parameter %s needs TLS: begin the URL with rediss", spelled)
-		case slices.Contains(sentinelParams, name) && !c.URL.Sentinel:
-			return nil, fmt.Errorf("the parameter %s needs Sentinels: begin the URL with redis+sentinel", spelled)
-		case repeated && earlier != given.Get(spelled):
-			return nil, fmt.Errorf("the parameters %s and %s are one setting, but differ: leave one out", name, spelled)
-		case slices.Contains(tlsParams, name) && name != "insecure" && given.Get(spelled) == "":
-			return nil, fmt.Errorf("the parameter %s is empty: give it a value, or leave it out", spelled)
-		}
-		d.params[name] = given.Get(spelled)
+	params, err := c.URL.Settings(known...)
+	if err != nil {
+		return nil, err
 	}
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		switch {
+		case slices.Contains(tlsParams, name) && !c.URL.TLS:
+			return nil, fmt.Errorf("the parameter %s needs TLS: begin the URL with rediss", name)
+		case slices.Contains(sentinelParams, name) && !c.URL.Sentinel:
+			return nil, fmt.Errorf("the parameter %s needs Sentinels: begin the URL with redis+sentinel", name)
+		case slices.Contains(tlsParams, name) && name != "insecure" && params[name] == "":
+			return nil, fmt.Errorf("the parameter %s is empty: give it a value, or leave it out", name)
+		}
+	}
+	d := &driver{Config: c, params: params, failoverPatience: failoverPatience}
 	d.login = login{cmp.Or(d.params["user"], c.URL.User), cmp.Or(c.URL.Password, c.Getenv("REDISCLI_AUTH"), c.Getenv("VALKEYCLI_AUTH"))}
 	d.sentinelLogin = login{d.params["sentinel_username"], d.params["sentinel_password"]}
 	db := c.URL.Path
@@ -74,7 +72,6 @@ func New(c database.Config) (database.Driver, error) {
 		d.primary, db, _ = strings.Cut(db, "/")
 	}
 	db = cmp.Or(d.params["db"], db, "0")
-	var err error
 	if d.db, err = strconv.Atoi(db); err != nil || d.db < 0 {
 		return nil, fmt.Errorf("the database %q is no number: want redis://HOST/NUMBER or redis+sentinel://HOST/PRIMARY/NUMBER", db)
 	}

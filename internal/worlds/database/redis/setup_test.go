@@ -28,8 +28,8 @@ func misconfigured(t *testing.T, c *client, want string) {
 
 func TestBadParameters(t *testing.T) {
 	for url, want := range map[string]string{
-		"redis://h?timeout=1":                          `no parameter "timeout"`,
-		"redis://h?ssl_ca_certs=a":                     "ssl_ca_certs needs TLS",
+		"redis://h?timeout=1&ssl=maybe":                "unknown parameter ssl:",
+		"redis://h?ssl_ca_certs=a":                     "cacert needs TLS",
 		"redis://h?sentinel_password=a":                "needs Sentinels",
 		"redis://h/main":                               "redis+sentinel://HOST/PRIMARY",
 		"redis+sentinel://h/main/x":                    `"x" is no number`,
