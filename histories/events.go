@@ -173,7 +173,7 @@ func Stalls(h History) (total time.Duration, times int) {
 	return total, times
 }
 
-// Aftermath is the field of Op.Ext that marks the requests with which the load of an application goes on
+// Aftermath is the field of Op.Ext that marks the requests with which the load of a run goes on
 // after the main phase.
 const Aftermath = "aftermath"
 

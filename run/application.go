@@ -26,16 +26,18 @@ func (tr *Trial) recognizeApplication(isNew bool) {
 	tr.faults.Pace.Dependencies = tr.dependencies()
 }
 
-// underLoad returns the time within which an application, or the system of a drill, must serve its load after the last
-// cure. It is 0 for any other system. It equals the time that final operations leave a system.
+// underLoad returns the time within which the system must serve its load after the last cure. It equals the time that
+// final operations leave a system. It is 0 unless the system is an application, or the run is a drill or limits
+// outages. Only the load can show the end of an outage.
 func (tr *Trial) underLoad() time.Duration {
-	if tr.dependencies() == nil && !tr.drills() {
+	limitsOutages := tr.Manifest.MaxOutage != nil && tr.Manifest.Quiet == 0
+	if tr.dependencies() == nil && !tr.drills() && !limitsOutages {
 		return 0
 	}
 	return tr.Manifest.Recovery + tr.finalPatience()
 }
 
-// withAftermath returns the phases before the recovery. For an application or a drill, the load of the main phase goes
+// withAftermath returns the phases before the recovery. Unless underLoad is 0, the load of the main phase goes
 // on until the system has recovered.
 func (tr *Trial) withAftermath(start histories.Time, main gen.Generator, canaries *canary.Phase) []gen.Generator {
 	if tr.underLoad() == 0 {

@@ -19,7 +19,7 @@ func (tr *Trial) sendsLastWrites() bool {
 // withLastWrites returns catchUp, followed by the operations of the workload's LastWrites if the nodes are those of a
 // real system whose target asks for them. catchUp may be nil.
 func (tr *Trial) withLastWrites(catchUp gen.Generator, canaries *canary.Phase) gen.Generator {
-	if canaries == nil || !tr.sendsLastWrites() {
+	if canaries == nil || tr.System == nil || !tr.sendsLastWrites() {
 		return catchUp
 	}
 	p, limit := tr.params, tr.catchUpLimit()

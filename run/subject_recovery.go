@@ -18,9 +18,16 @@ import (
 
 func (s ownNodes) final(g gen.Generator) gen.Generator { return s.tr.clock().final(g, s.tr.Manifest) }
 
-// canaries returns nil, since a target declares the requests that its nodes must serve. The checker
-// availability judges them throughout the run.
-func (ownNodes) canaries() *canary.Phase { return nil }
+// canaries returns nil, or a phase that only prolongs the load. A target declares the requests that its nodes must
+// serve, and the checker availability judges them throughout the run.
+func (s ownNodes) canaries() *canary.Phase {
+	if s.tr.underLoad() == 0 {
+		return nil
+	}
+	o := s.tr.recoveryOptions()
+	o.UnderLoad, o.ReadOnly, o.Declares = s.tr.underLoad(), gen.ReadOnly, s.tr.requestOptions().Declares
+	return canary.New(o, s.tr.Manifest.Rate)
+}
 
 // final gives a silent cluster the whole time, since a real system may need that long for an election.
 func (s realSystem) final(g gen.Generator) gen.Generator {

@@ -107,6 +107,10 @@ func TestDrill(t *testing.T) {
 			t.Errorf("the load after the heal has the outcomes %v: want failures, and then successes", after)
 		}
 	})
+	t.Run("the load outlasts a slow heal", func(t *testing.T) {
+		d, kill, start := restartable(t, depot, "")
+		d.Run(t, drillFlags(kill, "sleep 6; "+start, "--max-outage", "5s")...).Want(t, clitest.ExitInvalid, "long-outage")
+	})
 	t.Run("the explanation names the commands", func(t *testing.T) {
 		d, kill, start := restartable(t, depot, "no-disk")
 		d.Run(t, drillFlags(kill, start, "--time-limit", "2s")...).Want(t, clitest.ExitInvalid, "lost", "The only fault of the run: the command “kill -9", "heal")

@@ -26,7 +26,7 @@ type Load struct {
 }
 
 // Prolong returns the main phase, followed by the workload until the application has recovered under it or
-// has had its time. The load also covers the last cures. Its requests are ordinary operations, which
+// has had its time. The load also covers the last cures, however long they take. Its requests are ordinary operations, which
 // the workload's checkers judge. The workload is that of Follow or Use.
 func (p *Phase) Prolong(main gen.Generator, l Load) gen.Generator {
 	return &prolonged{phase: p, load: &l, main: main}
@@ -36,8 +36,9 @@ type prolonged struct {
 	phase *Phase
 	load  *Load
 
-	main      gen.Generator // nil: it has ended
-	mainEnded histories.Time
+	main      gen.Generator  // nil: it has ended
+	mainEnded histories.Time // its last operations on faults may end later, and then move this time
+	curing    int            // number of these that are in flight
 
 	probe *probing // nil: it has not begun
 }
@@ -60,7 +61,7 @@ func (g *prolonged) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 			next.probe.work = g.load.Shape(work)
 		}
 	}
-	if main == nil { // the last heal is recorded soon, or never
+	if main == nil && g.curing == 0 { // the last heal is recorded soon, or never
 		wake = next.mainEnded.Add(healWait)
 		switch {
 		case !p.account.Faulted(), p.account.Aftermath == nil && ctx.Time >= wake:
@@ -78,6 +79,11 @@ func (g *prolonged) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time)
 func (g *prolonged) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next := *g
 	next.main = gen.Tell(g.main, ctx, ev)
+	if ev.Process.Nemesis() && ev.Type == histories.Invoke {
+		next.curing++
+	} else if ev.Process.Nemesis() {
+		next.curing, next.mainEnded = g.curing-1, ctx.Time
+	}
 	if g.probe != nil {
 		next.probe = g.probe.Update(ctx, ev).(*probing)
 	}

@@ -135,9 +135,9 @@ func (p *Phase) Healed(ctx gen.Context) bool {
 func (p *Phase) Serves(ctx gen.Context) bool { return p.Healed(ctx) && !p.account.FinalUnserved() }
 
 // Begin returns the generator of the canaries. It returns nil if they have been sent already, or if
-// they could prove nothing, since Serves is false.
+// they could prove nothing, since Serves is false. A system without Options.Patience gets none.
 func (p *Phase) Begin(ctx gen.Context) gen.Generator {
-	if p.begun || p.work == nil || !p.Serves(ctx) {
+	if p.begun || p.work == nil || p.account.Patience == 0 || !p.Serves(ctx) {
 		return nil
 	}
 	if p.begun = true; p.checked != nil {
