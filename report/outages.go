@@ -23,7 +23,7 @@ func outageLines(r checker.Result, hadFaults bool) (lines []string) {
 	longest = longest[:min(len(all), outagesShown)]
 	slices.SortStableFunc(longest, func(a, b downtime.Outage) int { return cmp.Compare(a.From, b.From) })
 	for _, o := range longest {
-		lines = append(lines, fmt.Sprintf("%s: %s from %s on, %s: %s", o.Requests, o.Length(), downtime.Brief(o.From.Duration()), o.Cause(), o.Outcomes(2)))
+		lines = append(lines, fmt.Sprintf("%s: %s from %s on, %s: %s", o.Subject(), o.Length(), downtime.Brief(o.From.Duration()), o.Cause(), o.Outcomes(2)))
 	}
 	if more := len(all) - len(longest); more > 0 {
 		lines = append(lines, "and "+plural(more, "shorter one"))
@@ -44,7 +44,7 @@ func outageRows(in Input) (rows [][]string) {
 	all, _ := downtime.OutagesIn(in.Result.Stats)
 	services := in.services()
 	for _, o := range all {
-		rows = append(rows, []string{o.Requests, seconds(o.From), o.Length(), plain(services.Annotate(o.Cause())), plain(o.Outcomes(len(o.Errors)))})
+		rows = append(rows, []string{plain(o.Subject()), seconds(o.From), o.Length(), plain(services.Annotate(o.Cause())), plain(o.Outcomes(len(o.Errors)))})
 	}
 	return rows
 }

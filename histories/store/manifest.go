@@ -51,8 +51,8 @@ type Manifest struct {
 	Timeout   time.Duration `json:"timeout"`         // time after which a client gives up an operation, ns
 	Recovery  time.Duration `json:"recovery"`        // time from the cure of the last fault to the clients' final operations, ns
 
-	// MaxOutage is the longest time for which all reads or all writes may fail, in ns. With 0, no request
-	// may fail. nil: outages are measured, but not judged.
+	// MaxOutage is the longest time for which the reads or the writes of any part of the data may fail, in ns. With 0,
+	// no request may fail. nil: outages are measured, but not judged.
 	MaxOutage *time.Duration `json:"max-outage,omitempty"`
 
 	// EarlyRecovery is true if the final operations may begin before Recovery has passed. They do so

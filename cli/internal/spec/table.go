@@ -192,7 +192,7 @@ var table = slices.Concat(
 	}, {
 		Name: "max-outage", field: func(s *Spec) any { return &s.MaxOutage },
 		traits: yields,
-		Usage:  "longest time for which all reads or all writes may fail; with 0, no request may fail. Time does not count while torture has taken a majority or a whole service away (default: no limit)",
+		Usage:  "longest time for which the reads or the writes of any part of the data may fail; with 0, no request may fail. Time does not count while torture has taken a majority or a whole service away (default: no limit)",
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects, Former: "quiet",

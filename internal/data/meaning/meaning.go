@@ -27,6 +27,8 @@ type Operation struct {
 	Reads bool
 	// Inserts means that the argument is an element of the object, and that reads must return it from then on.
 	Inserts bool
+	// Takes means that a call removes the element that it returns, and changes nothing if it returns null.
+	Takes bool
 	// Asks and Answers are the forms of its arguments and results. They serve to recognize a history file.
 	Asks, Answers Form
 }

@@ -145,7 +145,7 @@ func failFutileRedirects(all []request, outages []Outage) {
 			leader[r.write] = ""
 		}
 		during := func(o Outage) bool {
-			return o.Duration >= leaderlessMin && r.write == (o.Requests == "writes") && o.From <= r.began && r.began < o.To()
+			return o.Part == "" && o.Duration >= leaderlessMin && r.write == (o.Requests == "writes") && o.From <= r.began && r.began < o.To()
 		}
 		if r.outcome == redirected && leader[r.write] == "" && slices.ContainsFunc(outages, during) {
 			all[i].outcome, futile[r.write] = failed, append(futile[r.write], i)

@@ -31,6 +31,7 @@ type call struct {
 	*rand.Rand
 	at      time.Duration
 	node, f string
+	key     int
 }
 
 func (c call) in(from, to time.Duration) bool { return from <= c.at && c.at < to }
@@ -60,6 +61,11 @@ var one, three = []string{"n1"}, []string{"n1", "n2", "n3"}
 
 // history returns a run in which up to ten clients send reads and writes at random times to random nodes.
 func (s scene) history(t testing.TB, seed uint64) histories.History {
+	return s.historyOf(t, seed, []string{"read", "write"}, nil)
+}
+
+// historyOf is history for the operations fs. Unless pick is nil, it draws their keys.
+func (s scene) historyOf(t testing.TB, seed uint64, fs []string, pick func(*rand.Rand) int) histories.History {
 	var ops []histories.Op
 	add := func(at time.Duration, op histories.Op) {
 		op.Time = histories.Time(at)
@@ -83,10 +89,14 @@ func (s scene) history(t testing.TB, seed uint64) histories.History {
 	for at := ms; at < s.load; at += time.Duration(random.Float64() * 2 / s.rate * float64(second)) {
 		client := slices.Index(free[:], slices.Min(free[:]))
 		at = max(at, free[client])
-		c := call{random, at, s.nodes[random.IntN(len(s.nodes))], []string{"read", "write"}[random.IntN(2)]}
-		took, err := s.store(c)
+		c := call{random, at, s.nodes[random.IntN(len(s.nodes))], fs[random.IntN(len(fs))], 0}
 		process++
 		op := histories.Op{Process: histories.Process(process), Type: histories.Invoke, F: c.f, Node: c.node}
+		if pick != nil {
+			c.key = pick(random)
+			op.Key = histories.Encode(c.key)
+		}
+		took, err := s.store(c)
 		add(at, op)
 		switch took += ms + time.Duration(random.Int64N(int64(ms))); {
 		case took > timeout:
@@ -232,8 +242,23 @@ func TestWhatCountsAsAnOutage(t *testing.T) {
 		"one node hangs until the end": {100, func(c call) (time.Duration, string) {
 			return map[bool]time.Duration{true: time.Hour}[c.node == "n1" && c.at > 8900*ms], ""
 		}, ""},
-		"all start late":     {100, down(0, 3*second), ""},
-		"a lock is held":     {100, failing("held", during), ""},
+		"all start late": {100, down(0, 3*second), ""},
+		"a lock is held": {100, failing("held", during), ""},
+		"a lock is held, and followers redirect": {100, func(c call) (time.Duration, string) {
+			switch {
+			case c.node != "n1":
+				return 0, "not-leader"
+			case during(c):
+				return 0, "held"
+			}
+			return 0, ""
+		}, ""},
+		"only refusals are answered": {100, func(c call) (time.Duration, string) {
+			if c.f == "write" && during(c) {
+				return 0, []string{"held", "no quorum"}[c.IntN(2)]
+			}
+			return 0, ""
+		}, "writes"},
 		"followers redirect": {100, failing("not-leader", func(c call) bool { return c.node != "n1" }), ""},
 		"no node leads":      {100, failing("not-leader", func(c call) bool { return c.f == "write" && (during(c) || c.node != "n1") }), "writes"},
 		"all nodes decline":  {100, failing("unavailable", during), "reads, writes"},
@@ -367,6 +392,108 @@ func TestLimitCountsOnlyTheTimeInWhichTheSystemCanServe(t *testing.T) {
 	}
 }
 
+func TestOutageWithoutAnEndMayExceedTheLimit(t *testing.T) {
+	for load, want := range map[time.Duration]checker.Verdict{4 * second: checker.Unknown, 6 * second: checker.Valid} {
+		r := judge(Limit(options, 3*second, outage.Needs{}), scene{one, 100, load, down(3*second, 5*second), nil}.history(t, 1))
+		if r.Verdict != want || (len(r.Checked) > 0) != (want == checker.Valid) {
+			t.Errorf("a load of %v: got %v (%s) with %q checked, want %v", load, r.Verdict, r.Why, r.Checked, want)
+		}
+	}
+}
+
+// A scripted call has the value of its invocation, and the result or the error of its completion.
+type scripted struct {
+	took                   time.Duration
+	node, f, value, result string
+	err                    string
+	ext                    map[string]json.RawMessage // of the completion
+}
+
+// everyTenMs returns a history of 6 s, in which script describes the call that begins at each time.
+func everyTenMs(t *testing.T, script func(at time.Duration) scripted) histories.History {
+	var ops []histories.Op
+	for at := 10 * ms; at < 6*second; at += 10 * ms {
+		c := script(at)
+		op := histories.Op{Time: histories.Time(at), Process: histories.Process(at / ms), Type: histories.Invoke, F: c.f, Node: cmp.Or(c.node, "n1"), Value: []byte(cmp.Or(c.value, "null"))}
+		end := op
+		end.Time, end.Type, end.Value, end.Error, end.Ext = op.Time.Add(ms+c.took), histories.OK, []byte(cmp.Or(c.result, "null")), c.err, c.ext
+		if c.err != "" {
+			end.Type = histories.Fail
+		}
+		if c.f != "" {
+			ops = append(ops, op, end)
+		}
+	}
+	return byTime(t, ops)
+}
+
+func TestOnlyEffectsEndAnOutageAndClientsBeginNone(t *testing.T) {
+	during := func(at time.Duration) bool { return 2*second <= at && at < 4*second }
+	turn := func(at time.Duration) bool { return at/(10*ms)%2 == 0 }
+	for name, c := range map[string]struct {
+		script func(at time.Duration) scripted
+		want   string
+	}{
+		"dequeues find nothing": {func(at time.Duration) scripted {
+			switch {
+			case turn(at):
+				return scripted{f: "dequeue"}
+			case during(at):
+				return scripted{f: "enqueue", err: "full"}
+			}
+			return scripted{f: "enqueue"}
+		}, "writes"},
+		"dequeues drain a backlog": {func(at time.Duration) scripted {
+			switch {
+			case turn(at):
+				return scripted{f: "dequeue", result: "7"}
+			case during(at):
+				return scripted{f: "enqueue", err: "full"}
+			}
+			return scripted{f: "enqueue"}
+		}, "writes (partial: enqueue)"},
+		"only repeats succeed": {func(at time.Duration) scripted {
+			switch {
+			case turn(at):
+				return scripted{f: "submit", value: "0"}
+			case during(at):
+				return scripted{f: "submit", value: fmt.Sprint(int(at)), err: "no quorum"}
+			}
+			return scripted{f: "submit", value: fmt.Sprint(int(at))}
+		}, "writes"},
+		"the primary's clients hang in writes": {func(at time.Duration) scripted {
+			switch {
+			case at == 2*second:
+				return scripted{f: "write", took: 2 * second}
+			case during(at):
+				return scripted{node: "n2", f: "read", err: "refused"}
+			case turn(at):
+				return scripted{f: "write"}
+			}
+			return scripted{node: []string{"n1", "n2"}[at/(20*ms)%2], f: "read"}
+		}, "writes"},
+		"a client starts slowly": {func(at time.Duration) scripted {
+			switch {
+			case at == 2*second:
+				return scripted{f: "write", took: 2 * second, ext: map[string]json.RawMessage{outage.StartField: histories.Encode(2 * second)}}
+			case during(at):
+				return scripted{}
+			}
+			return scripted{f: "write"}
+		}, ""},
+	} {
+		var got []string
+		for _, o := range Outages(everyTenMs(t, c.script), options, nil) {
+			if got = append(got, o.Subject()); o.Duration < 1900*ms || o.Duration > 2100*ms {
+				t.Errorf("%s: %v", name, o)
+			}
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestLimitZeroAllowsNoFailure(t *testing.T) {
 	briefly := func(c call) bool { return c.in(3*second, 3100*ms) }
 	for name, c := range map[string]struct {
@@ -381,7 +508,8 @@ func TestLimitZeroAllowsNoFailure(t *testing.T) {
 		"the node is killed": {down(3*second, 4*second), []fault{faultAt(3*second, 4100*ms, nemesis.Kill, "n1")}, ""},
 		"errors afterwards":  {down(3*second, 4100*ms), []fault{faultAt(3*second, 4*second, nemesis.Kill, "n1")}, "failed-request"},
 		"an outage":          {down(3*second, 4*second), nil, "long-outage"},
-		"a pause":            {paused(3*second, 3600*ms), nil, "long-outage"},
+		"a pause":            {paused(3*second, 3600*ms), nil, ""},
+		"a pause too long":   {paused(3*second, 4500*ms), nil, "failed-request"},
 	} {
 		r := judge(Limit(options, 0, outage.Needs{Groups: [][]string{one}}), scene{one, 100, 6 * second, c.store, c.faults}.history(t, 1))
 		if kindsOf(r) != c.want {

@@ -21,7 +21,8 @@ func LimitDeclaration() checker.Declaration {
 }
 
 // Limit returns the checker of the longest outage that a run allows. Time does not count while faults take away what
-// the system needs. With the limit 0, each other request that fails is an anomaly too.
+// the system needs. The verdict is Unknown if an outage has no known end, and so may exceed the limit.
+// With the limit 0, each other request that fails is an anomaly, but requests may wait.
 func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
 		found, excused := checker.Find(LimitDeclaration()), unable(timeline.Of(h), needs)
@@ -38,7 +39,14 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			if spared > 0 {
 				uncounted = timeline.Union(uncounted, []timeline.Period[histories.Time]{{From: out.From, To: out.To()}})
 			}
-			if counted <= limit || limit == 0 && counted < Shortest {
+			if limit == 0 && (counted < Shortest || out.Delayed > 0) {
+				continue
+			}
+			if counted <= limit {
+				atMost := out.resumed - out.From - excused.Within(out.From, out.resumed)
+				if out.Open && out.Failed >= unusualRequests && atMost.Duration() > limit {
+					found.Undecided(fmt.Sprintf("%s. The load ended before this outage did, so it may exceed the limit of %v", out, limit))
+				}
 				continue
 			}
 			why := fmt.Sprintf("%s. The limit is %v", out, limit)
@@ -49,12 +57,12 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			reported = timeline.Union(reported, []timeline.Period[int]{{From: out.Ops[0], To: out.Ops[1]}})
 		}
 		if limit == 0 {
-			found.Looked("no request fails")
+			found.Looked("whether any request fails")
 			reportFailures(found, h, o, func(r request) bool {
 				return r.begin < started || excused.Overlaps(r.began, r.ended) || reported.Contains(r.end)
 			})
 		} else {
-			found.Looked(fmt.Sprintf("no outage is longer than %v", limit))
+			found.Looked(fmt.Sprintf("whether any outage is longer than %v", limit))
 		}
 		var total histories.Time
 		for _, p := range uncounted {

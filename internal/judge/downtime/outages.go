@@ -15,6 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/refusal"
 )
 
 // OutagesStat is the name under which Result.Stats has the outages.
@@ -23,6 +24,8 @@ const OutagesStat = "outages"
 const (
 	// Shortest is the length of the shortest outage that a result lists, unless the run's limit is lower.
 	Shortest = 250 * time.Millisecond
+	// shortestPartial takes its place for a partial outage, since healthy systems keep a contended key waiting at times.
+	shortestPartial = time.Second
 	// slowFactor is the multiple of an operation's usual latency from which a success has waited for the system.
 	slowFactor = 10
 	// A gap between two successes is no accident if it is unusualGaps times as long as their mean distance,
@@ -35,9 +38,15 @@ const (
 	aftermath = 30 * time.Second
 )
 
-// An Outage is a period in which no read, or no write, succeeded at any node, although clients tried.
+// An Outage is a period in which no read succeeded, or no write took effect, at any node, although clients tried.
+// A partial one concerns only one kind of operation, or only some keys.
 type Outage struct {
-	Requests string         `json:"requests"` // "reads" or "writes"
+	Requests string `json:"requests"` // "reads" or "writes"
+	// Part is "" unless the outage is partial. It then names the requests, such as "enqueue" or "key k3".
+	Part string `json:"part,omitempty"`
+	// Others is the number of further such parts that were out during all of it.
+	Others int `json:"other-parts,omitempty"`
+
 	From     histories.Time `json:"from"`
 	Duration time.Duration  `json:"duration"`
 	// Open means that clients stopped trying before a request succeeded, so the outage may have lasted longer.
@@ -55,10 +64,31 @@ type Outage struct {
 	Failures
 	// Delayed is the number of requests that waited during the outage, and then succeeded.
 	Delayed int `json:"delayed,omitempty"`
+
+	resumed histories.Time // of an open outage: the next success of its requests, or never
+}
+
+const never = histories.Time(math.MaxInt64)
+
+// Subject returns the requests for display, such as "writes" or "writes (partial: key k3 and 4 more)".
+func (o Outage) Subject() string {
+	switch {
+	case o.Part == "":
+		return o.Requests
+	case o.Others == 0:
+		return fmt.Sprintf("%s (partial: %s)", o.Requests, o.Part)
+	}
+	return fmt.Sprintf("%s (partial: %s and %d more)", o.Requests, o.Part, o.Others)
 }
 
 // To returns the end of the outage.
 func (o Outage) To() histories.Time { return o.From.Add(o.Duration) }
+
+// covers reports whether o concerns the same requests as other, is no shorter, and overlaps most of it.
+func (o Outage) covers(other Outage) bool {
+	overlap := (min(o.To(), other.To()) - max(o.From, other.From)).Duration()
+	return o.Requests == other.Requests && o.Duration >= other.Duration && 2*overlap > other.Duration
+}
 
 // ops returns Ops for an anomaly, which names no op twice.
 func (o Outage) ops() []int { return slices.Compact(o.Ops[:]) }
@@ -96,7 +126,7 @@ func (o Outage) Outcomes(most int) string {
 
 // String returns a clause such as "no writes succeeded for 4.02s from 10.1s on, under kill-1 of n1: timeout ×10".
 func (o Outage) String() string {
-	return fmt.Sprintf("no %s succeeded for %s from %s on, %s: %s", o.Requests, o.Length(), Brief(o.From.Duration()), o.Cause(), o.Outcomes(2))
+	return fmt.Sprintf("no %s succeeded for %s from %s on, %s: %s", o.Subject(), o.Length(), Brief(o.From.Duration()), o.Cause(), o.Outcomes(2))
 }
 
 // Brief returns d in seconds for display, such as "0.52s".
@@ -123,27 +153,36 @@ func statOf[T any](stats map[string]any, name string) (value T, found bool) {
 // An outage reaches from the first request that did not get a prompt success to the last. So it is a little shorter than
 // the time for which the system was away: by the distance of two requests, at most.
 func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
-	shortest := Shortest
+	shortest, shortestPart := Shortest, shortestPartial
 	if limit != nil && *limit > 0 {
-		shortest = min(shortest, *limit)
+		shortest, shortestPart = min(shortest, *limit), min(shortestPart, *limit)
 	}
-	usual := usualService(h, o)
+	requests := slices.Collect(o.requests(h))
+	usual, groundless := usualService(requests), refusal.Groundless(h)
 	reads, writes, both := meter{requests: "reads", shortest: shortest}, meter{requests: "writes", shortest: shortest}, meter{shortest: shortest}
-	for r := range o.requests(h) {
-		m := &reads
+	for i := range requests {
+		r, m := &requests[i], &reads
 		if r.write {
 			m = &writes
 		}
-		if r.outcome == refused && usual.serving[server{r.node, r.write}] {
-			r.outcome = succeeded
+		if r.outcome == refused && groundless[r.end] {
+			r.outcome = failed
 		}
 		took := (r.ended - r.began).Duration()
-		slow := r.outcome == succeeded && took >= shortest/2 && took >= slowFactor*usual.latency[r.f].median()
-		m.add(r, slow)
-		both.add(r, slow)
+		r.slow = r.outcome == succeeded && took >= shortest/2 && took >= slowFactor*usual.latency[r.f].median()
+		if r.outcome != refused || usual.serving[server{r.node, r.write}] {
+			m.add(*r)
+			both.add(*r)
+		}
 	}
 	total := both.outages(nil)
-	all := append(append([]Outage{}, reads.outages(total)...), writes.outages(total)...)
+	unasked := func(o Outage) bool { return usual.hidesReader(o, reads.unserved, writes.unserved) }
+	all := append(append([]Outage{}, slices.DeleteFunc(reads.outages(total), unasked)...), writes.outages(total)...)
+	partial := o.partialOutages(h, requests, all, shortestPart)
+	insistent := func(o Outage) bool { // final operations may ask for nothing but the part that is out
+		return h.Final(o.Ops[0]) && slices.ContainsFunc(partial, func(p Outage) bool { return p.covers(o) })
+	}
+	all = append(slices.DeleteFunc(all, insistent), partial...)
 	slices.SortStableFunc(all, func(a, b Outage) int { return cmp.Compare(a.From, b.From) })
 	if len(all) > 0 {
 		line := timeline.Of(h)
@@ -166,9 +205,9 @@ type service struct {
 	latency map[string]*latencies
 }
 
-func usualService(h histories.History, o Options) service {
+func usualService(requests []request) service {
 	s := service{serving: map[server]bool{}, latency: map[string]*latencies{}}
-	for r := range o.requests(h) {
+	for _, r := range requests {
 		if r.outcome != succeeded && r.outcome != refused {
 			continue
 		}
@@ -181,6 +220,21 @@ func usualService(h histories.History, o Options) service {
 		}
 	}
 	return s
+}
+
+// hidesReader reports whether the outage of reads o may be the work of the clients: all reads have failed promptly, and
+// a node that serves reads got none, since its clients hung in writes. The requests are those that were unserved.
+func (s service) hidesReader(o Outage, reads, writes []request) bool {
+	during := func(r request) bool { return r.began < o.To() && r.ended > o.From }
+	hung := func(r request) bool { return during(r) && (r.ended-r.began).Duration() >= Shortest }
+	asked := map[string]bool{}
+	for _, r := range reads {
+		if hung(r) {
+			return false
+		}
+		asked[r.node] = asked[r.node] || during(r)
+	}
+	return slices.ContainsFunc(writes, func(w request) bool { return hung(w) && s.serving[server{node: w.node}] && !asked[w.node] })
 }
 
 // latencies counts requests by the number of binary digits of their latency.
@@ -210,6 +264,7 @@ type meter struct {
 	successes   int
 	gaps        []gap     // those that are long enough for an outage
 	unserved    []request // those that failed, or succeeded only after a long wait
+	refusal     request   // the latest one since the last success, unless its node has failed since; else zero
 }
 
 // A success is the end of a request that was served. The zero success stands for none.
@@ -220,12 +275,21 @@ type success struct {
 }
 
 // A gap lies between two successes. The time before the first is none, since the system is still starting.
-type gap struct{ last, next success }
+type gap struct {
+	last, next success
+	refused    histories.Time // the end of meter.refusal at the next success
+}
 
-// add takes the next request. slow means that it succeeded, but may have waited for the system.
-func (m *meter) add(r request, slow bool) {
-	if slow || r.outcome == failed || r.outcome == redirected {
+// add takes the next request. A refusal neither begins nor ends an outage. But while a node has nothing to do except
+// to refuse, the failures at other nodes show no outage either.
+func (m *meter) add(r request) {
+	switch {
+	case r.outcome == refused:
+		m.refusal = r
+	case r.slow:
 		m.unserved = append(m.unserved, r)
+	case r.unserved() && (m.refusal.outcome != refused || m.refusal.node == r.node):
+		m.unserved, m.refusal = append(m.unserved, r), request{}
 	}
 	if r.outcome != succeeded {
 		return
@@ -234,9 +298,9 @@ func (m *meter) add(r request, slow bool) {
 	if m.successes++; m.successes == 1 {
 		m.first = next
 	} else if (next.at - m.last.at).Duration() >= m.shortest {
-		m.gaps = append(m.gaps, gap{m.last, next})
+		m.gaps = append(m.gaps, gap{m.last, next, m.refusal.ended})
 	}
-	m.last = next
+	m.last, m.refusal = next, request{}
 }
 
 // outages returns the outages, once the meter has seen all requests.
@@ -258,15 +322,16 @@ func (m *meter) outages(total []Outage) (all []Outage) {
 			within[i].began, within[i].ended, inTotal[r.end] = o.From, max(r.ended, o.To()), true
 		}
 	}
-	for _, g := range append(m.gaps, gap{last: m.last}) {
-		end := cmp.Or(g.next.at, math.MaxInt64)
+	for _, g := range append(m.gaps, gap{last: m.last, refused: m.refusal.ended}) {
+		end := cmp.Or(g.next.at, never)
 		inFlight := slices.DeleteFunc(slices.Clone(between(m.unserved, g.last.at, end, ended)), func(r request) bool { return r.began >= g.last.at })
 		for tried := between(byBegin, g.last.at, end, began); len(tried) > 0; inFlight = nil {
 			n, to := 1, tried[0].ended
 			for ; n < len(tried) && tried[n].began <= to.Add(idle); n++ {
 				to = max(to, tried[n].ended)
 			}
-			o := Outage{Requests: m.requests, From: tried[0].began, Duration: (min(to, end) - tried[0].began).Duration(), Open: end > to.Add(idle)}
+			o := Outage{Requests: m.requests, From: tried[0].began, Duration: (min(to, end) - tried[0].began).Duration(), resumed: end}
+			o.Open = end > to.Add(idle) && (n < len(tried) || g.refused <= to.Add(idle))
 			certain := g.metServers(tried[:n]) || ofLoad(tried[:n]) >= unusualRequests && o.Duration >= unusualGaps*pace ||
 				slices.ContainsFunc(tried[:n], func(r request) bool { return inTotal[r.end] })
 			if certain && o.Duration >= m.shortest {

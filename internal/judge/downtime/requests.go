@@ -9,8 +9,11 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/system"
@@ -39,18 +42,19 @@ type outcome uint8
 
 const (
 	succeeded  outcome = iota
-	refused            // with an error that the workload declares
+	refused            // for a reason in the data: with an error that the workload declares, or by a success without an effect
 	redirected         // to another node, such as the leader
 	failed             // with any other error, or by a timeout
 )
 
 // A request is a completed call of a client, or a request of the recovery probe.
 type request struct {
-	begin, end   int // indices of its ops; the probe's requests have only one
+	begin, end   int // indices of its ops; a request that is only a record has one
 	began, ended histories.Time
 	f, node, err string
 	write        bool
 	final        bool // it follows the load
+	slow         bool // it succeeded, but may have waited for the system; only Outages sets it
 	outcome      outcome
 	resumed      int // of a redirection that counts as failed: the op that ends the next success; else 0
 }
@@ -58,13 +62,25 @@ type request struct {
 // requests returns the requests of h in the order of their ends.
 func (o Options) requests(h histories.History) iter.Seq[request] {
 	return func(yield func(request) bool) {
+		submitted := map[[2]string]bool{} // the key and the value of each idempotent request that has had its effect
 		for i := range h.Len() {
-			if r, ok := o.requestAt(h, i); ok && !yield(r) {
+			r, ok := o.requestAt(h, i)
+			if ok && r.f == idempotent.Submit && r.outcome == succeeded && r.begin < r.end {
+				id := [2]string{string(h.Key(r.begin)), string(h.Value(r.begin))}
+				if submitted[id] {
+					r.outcome = refused
+				}
+				submitted[id] = true
+			}
+			if ok && !yield(r) {
 				return
 			}
 		}
 	}
 }
+
+// unserved reports whether r did not get a prompt answer from a node that serves it.
+func (r request) unserved() bool { return r.slow || r.outcome == failed || r.outcome == redirected }
 
 // firstSuccess returns the op with which the first request of h succeeded. Before it, the system is still starting.
 func (o Options) firstSuccess(h histories.History) (op int, ok bool) {
@@ -79,23 +95,36 @@ func (o Options) firstSuccess(h histories.History) (op int, ok bool) {
 // requestAt returns the request that ends with op i, if there is one.
 func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
 	typ := h.Type(i)
+	var result []byte
 	switch p := h.Process(i); {
-	case p.Client() && typ != histories.Invoke && h.Pair(i) >= 0 && !catchup.IsCanary(h, i): // a canary also has a record
+	case p.Client() && typ != histories.Invoke && h.Pair(i) >= 0:
 		begin := h.Pair(i)
 		r = request{begin: begin, began: h.Time(begin), f: h.F(begin), node: h.Node(begin), final: h.Final(begin)}
 		r.write = !kinds.ReadOnly(r.f, h.Value(begin))
+		if kinds.Takes(r.f) {
+			result = h.Value(i)
+		}
+		if wait, ok := jsontext.Integer(h.Ext(i, outage.StartField)); ok { // torture was starting a client
+			r.began = min(r.began+histories.Time(max(0, wait)), h.Time(i))
+		}
+	case p == histories.World && i > 0 && catchup.IsCanary(h, i-1): // the record of that operation
+		return r, false
 	case p == histories.World && (h.F(i) == recovery.CanaryRecord || h.F(i) == recovery.ReadRecord):
 		probe, err := histories.Decode[recovery.Request](h.At(i))
 		if err != nil {
 			return r, false
 		}
 		r = request{begin: i, began: probe.Began, f: probe.F, node: h.Node(i), write: !probe.ReadOnly, final: true}
+		result = probe.Dequeued
 		typ = map[string]histories.Type{histories.OK.String(): histories.OK, histories.Fail.String(): histories.Fail, histories.Info.String(): histories.Info}[probe.Outcome]
 	default:
 		return r, false
 	}
 	r.end, r.ended = i, h.Time(i)
 	if typ == histories.OK {
+		if kinds.Takes(r.f) && jsontext.Null(result) {
+			r.outcome = refused
+		}
 		return r, true
 	}
 	switch r.err = h.Error(i); {

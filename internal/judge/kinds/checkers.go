@@ -154,15 +154,15 @@ func AddForTest(name string, c Checker) (remove func()) {
 
 // byName has the parts of the table that hold for a name, whichever checker uses it.
 type byName struct {
-	rules          map[string]string // of each kind, without those that are narrow or reworded for one checker
-	traits         map[string]Traits
-	reads, inserts map[string]bool // by operation
+	rules                 map[string]string // of each kind, without those that are narrow or reworded for one checker
+	traits                map[string]Traits
+	reads, inserts, takes map[string]bool // by operation
 }
 
 var index = newIndex()
 
 func newIndex() byName {
-	x := byName{map[string]string{}, map[string]Traits{}, map[string]bool{}, map[string]bool{}}
+	x := byName{map[string]string{}, map[string]Traits{}, map[string]bool{}, map[string]bool{}, map[string]bool{}}
 	for _, c := range checkers { // the order makes no difference, as each kind is declared once
 		for _, k := range c.Kinds {
 			x.traits[k.Name] = k.Traits
@@ -174,6 +174,7 @@ func newIndex() byName {
 			for _, o := range set.Ops {
 				x.reads[o.Name] = x.reads[o.Name] || o.Reads
 				x.inserts[o.Name] = x.inserts[o.Name] || o.Inserts
+				x.takes[o.Name] = x.takes[o.Name] || o.Takes
 			}
 		}
 	}

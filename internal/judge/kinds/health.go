@@ -36,7 +36,7 @@ var answers = []Kind{
 }
 
 var outages = []Kind{
-	kind("long-outage", "some read and some write must succeed within the longest outage that the run allows").note("Only with `--max-outage`.").
+	kind("long-outage", "each key and each kind of operation must be served within the longest outage that the run allows").note("Only with `--max-outage`.").
 		with(Traits{Noun: "long outage", Overload: DuringOps, FailedRequests: true}),
 	kind("failed-request", "no request may fail while the system has all that it needs").note("Only with `--max-outage 0`.").
 		with(Traits{Noun: "failed request", Overload: DuringOps, FailedRequests: true}),

@@ -73,7 +73,7 @@ func named(names ...string) (ops []meaning.Operation) {
 
 // container returns the operations of a queue or stack.
 func container(put, take string, more ...meaning.Operation) meaning.Set {
-	return meaning.Set{Ops: append([]meaning.Operation{op(put, meaning.Writes), op(take, meaning.ReturnsOne)}, more...), Traits: meaning.Matches | meaning.Collects}
+	return meaning.Set{Ops: append([]meaning.Operation{op(put, meaning.Writes), {Name: take, Role: meaning.ReturnsOne, Takes: true}}, more...), Traits: meaning.Matches | meaning.Collects}
 }
 
 // replicated returns the operations of a replicated data type with the given updates.
@@ -86,6 +86,9 @@ func Reads(f string) bool { return index.reads[f] }
 
 // Inserts reports whether some checker declares that the argument of the operation f is an element, which reads must return.
 func Inserts(f string) bool { return index.inserts[f] }
+
+// Takes reports whether some checker declares that the operation f removes the element that it returns.
+func Takes(f string) bool { return index.takes[f] }
 
 // ReadOnly reports whether the operation f changes no data, given the value of its invocation.
 func ReadOnly(f string, value []byte) bool {

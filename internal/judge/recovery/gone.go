@@ -5,6 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // saysGone reports whether an error is system.Gone, alone or before a colon and the system's own words.
@@ -12,18 +13,17 @@ func saysGone(err string) bool {
 	return err == "object-gone" || strings.HasPrefix(err, "object-gone:")
 }
 
-// objectsOf returns the keys of the objects that op i uses: its own key, or those of its steps. The
-// only object of a workload without keys is "".
-func objectsOf(h histories.History, i int) (keys []string) {
+// objectsOf returns the keys of all objects that op i uses.
+func objectsOf(h histories.History, i int) []string { return Objects(h, i, false) }
+
+// Objects returns the keys of the objects that op i uses: its own key, or those of its steps. With written, it leaves
+// out the steps that only read. The only object of a workload without keys is "".
+func Objects(h histories.History, i int, written bool) (keys []string) {
 	if value := h.Value(i); h.Key(i) == nil && len(value) > 1 && value[0] == '[' && value[1] == '[' {
 		jsontext.Elements(value, func(step []byte) {
-			position := 0
-			jsontext.Elements(step, func(part []byte) {
-				if position == 1 {
-					keys = append(keys, string(part))
-				}
-				position++
-			})
+			if part, n := jsontext.Parts(step); n > 1 && !(written && kinds.ReadOnly(h.F(i), step)) {
+				keys = append(keys, string(part[1]))
+			}
 		})
 		return keys
 	}

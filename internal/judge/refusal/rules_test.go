@@ -42,6 +42,24 @@ func TestHolderOfAReentrantLockExplainsHeld(t *testing.T) {
 	}
 }
 
+func TestOnlyAFreeLockIsRefusedWithoutGrounds(t *testing.T) {
+	for calls, want := range map[string]bool{
+		"0 acquire ok; 0 release ok":                 true,
+		"0 acquire ok; 1 acquire ok; 1 release ok":   true,
+		"0 acquire ok; 0 release ok; 1 acquire held": true,
+		"0 acquire ok":                                 false,
+		"0 acquire ok; 0 release info":                 false,
+		"0 acquire ok; 0 release ok; 1 acquire info":   false,
+		"0 acquire ok; 0 acquire ok; 0 release ok":     false,
+		"0 acquire ok; 1 acquire ok; 0 release ok":     false,
+		"0 acquire ok; 0 release ok; 1 acquire broken": true,
+	} {
+		if h := serial(t, calls+"; 2 acquire held"); Groundless(h)[h.Len()-1] != want {
+			t.Errorf("after %s: want %t", calls, want)
+		}
+	}
+}
+
 func TestTransactionOfUnknownOutcomeExplainsOneAbort(t *testing.T) {
 	if why := Aborted(serial(t, "1 txn info; 0 txn aborted; 2 txn info; 0 txn aborted; 3 txn info; 0 txn aborted")); why != "" {
 		t.Errorf("each abort follows a timeout: %s", why)

@@ -108,6 +108,7 @@ func (e *evidence) measureOutages() {
 	o := e.Requests
 	if o.Declares == nil {
 		o = downtime.OfFile()
+		o.Undeclared = true
 	}
 	if all := downtime.Outages(e.h, o, e.Manifest.MaxOutage); len(all) > 0 || !e.File {
 		stats := map[string]any{downtime.OutagesStat: all}

@@ -1,0 +1,239 @@
+package downtime
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"math/bits"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/judge/recovery"
+)
+
+// This file finds partial outages. A part is one kind of operation, or one key. Each gets few requests, so a system
+// that fails at random also has parts with several failures in a row. Such a streak is an outage only if the failures
+// of its period stick to certain parts.
+
+const (
+	// oddsMin are the least odds against chance for a partial outage.
+	oddsMin = 10_000
+	// triesMax is the number of streaks of similar start and length that are tested in vain. It keeps the work for a
+	// flaky system nearly linear.
+	triesMax = 8
+)
+
+// A use is a request with the names of its parts.
+type use struct {
+	*request
+	parts []string
+}
+
+// A streak has the unserved requests of a part between two of its successes, in the order of their starts.
+type streak struct {
+	part     string
+	unserved []request
+	from, to histories.Time
+	resumed  histories.Time // the next success, or never
+}
+
+// partialOutages returns the partial outages that no other outage covers. total has the other outages.
+func (o Options) partialOutages(h histories.History, requests []request, total []Outage, shortest time.Duration) []Outage {
+	first := slices.IndexFunc(requests, func(r request) bool { return r.outcome == succeeded })
+	if first < 0 || !slices.ContainsFunc(requests, request.unserved) {
+		return nil
+	}
+	var byKind, byKey []use
+	for i := first; i < len(requests); i++ {
+		r := &requests[i]
+		if o.Undeclared && r.outcome == failed && h.Type(r.end) == histories.Fail { // the state of its key may call for that error
+			continue
+		}
+		keys := slices.DeleteFunc(recovery.Objects(h, r.begin, r.write), func(key string) bool { return key == "" })
+		slices.Sort(keys)
+		byKind, byKey = append(byKind, use{r, []string{r.f}}), append(byKey, use{r, slices.Compact(keys)})
+	}
+	all := slices.Clone(total)
+	all = surveyOf(byKind, total).outages(all, shortest, func(f string) string { return f })
+	all = surveyOf(byKey, total).outages(all, shortest, func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) })
+	return all[len(total):]
+}
+
+// A survey has the requests of a run, divided into parts in one way.
+type survey struct {
+	uses   []use                                     // in the order of their starts
+	total  map[bool]timeline.Periods[histories.Time] // the outages of all reads and of all writes, by request.write
+	pauses []histories.Time                          // the times at which the load has paused or ended
+	usual  map[string]*share                         // by kind of operation: the requests without a prompt success
+}
+
+// A share counts some requests among all.
+type share struct{ some, all float64 }
+
+func (s *share) add(counts bool) {
+	if s.all++; counts {
+		s.some++
+	}
+}
+
+// logLikelihood returns that of the requests of s, if each counts with the same probability.
+func (s share) logLikelihood() (sum float64) {
+	for _, n := range []float64{s.some, s.all - s.some} {
+		if n > 0 {
+			sum += n * math.Log(n/s.all)
+		}
+	}
+	return sum
+}
+
+func surveyOf(uses []use, total []Outage) survey {
+	slices.SortStableFunc(uses, func(a, b use) int { return cmp.Compare(a.began, b.began) })
+	s := survey{uses: uses, total: map[bool]timeline.Periods[histories.Time]{}, usual: map[string]*share{}}
+	for _, o := range total {
+		write := o.Requests == "writes"
+		s.total[write] = timeline.Union(s.total[write], []timeline.Period[histories.Time]{{From: o.From, To: o.To()}})
+	}
+	busyUntil := histories.Time(0)
+	for i, u := range uses {
+		busyUntil = max(busyUntil, u.ended)
+		if i+1 == len(uses) || uses[i+1].began > busyUntil.Add(idleMin) {
+			s.pauses = append(s.pauses, busyUntil)
+		}
+		if s.usual[u.f] == nil {
+			s.usual[u.f] = new(share)
+		}
+		if u.outcome != redirected {
+			s.usual[u.f].add(u.outcome != succeeded || u.slow)
+		}
+	}
+	return s
+}
+
+// pauseAfter returns the first pause of the load from t on, which must not be later than the last request.
+func (s survey) pauseAfter(t histories.Time) histories.Time {
+	i, _ := slices.BinarySearch(s.pauses, t)
+	return s.pauses[i]
+}
+
+// outages returns known with the outages of the parts, which name returns the words for.
+func (s survey) outages(known []Outage, shortest time.Duration, name func(part string) string) []Outage {
+	for write, requests := range []string{"reads", "writes"} {
+		tries := map[[2]int64]int{} // by the magnitude of a streak's length, and its start in that unit
+		for _, st := range s.streaks(write == 1, shortest) {
+			o := Outage{Requests: requests, Part: name(st.part), From: st.from, Duration: (st.to - st.from).Duration(), resumed: st.resumed}
+			magnitude := bits.Len64(uint64(o.Duration))
+			similar := [2]int64{int64(magnitude), int64(st.from) >> (magnitude - 1)}
+			if tries[similar] == triesMax || slices.ContainsFunc(known, func(k Outage) bool { return k.covers(o) }) {
+				continue
+			}
+			out := s.partsOut(st, func(u use) bool { return u.write == (write == 1) })
+			if out == 0 { // a shard often fails both, and then has more evidence
+				out = s.partsOut(st, func(use) bool { return true })
+			}
+			if out == 0 {
+				tries[similar]++
+				continue
+			}
+			pause := s.pauseAfter(st.to)
+			o.Others, o.Open = out-1, st.resumed > pause && pause <= st.to.Add(idleMin)
+			known = append(known, o.with(st.unserved))
+		}
+	}
+	return known
+}
+
+// streaks returns the streaks of the reads or of the writes that last at least for shortest, the longest first. A pause of
+// the load ends a streak. A request that times out shows only that its part was out when it began.
+func (s survey) streaks(write bool, shortest time.Duration) (all []streak) {
+	successes, unserved := map[string][]histories.Time{}, map[string][]*request{}
+	for _, u := range s.uses {
+		for _, part := range u.parts {
+			if u.write == write && u.outcome == succeeded {
+				successes[part] = append(successes[part], u.ended)
+			}
+			if u.write == write && u.unserved() {
+				unserved[part] = append(unserved[part], u.request)
+			}
+		}
+	}
+	for _, part := range slices.Sorted(maps.Keys(unserved)) {
+		ends := append(successes[part], never)
+		slices.Sort(ends)
+		for rest := unserved[part]; len(rest) > 0; {
+			st := streak{part: part, from: rest[0].began}
+			next, _ := slices.BinarySearch(ends, st.from+1)
+			st.resumed = ends[next]
+			n, limit := 0, min(st.resumed-1, s.pauseAfter(st.from))
+			for ; n < len(rest) && rest[n].began <= limit; n++ {
+				st.to = max(st.to, rest[n].began)
+				if rest[n].slow {
+					st.to = max(st.to, min(rest[n].ended, st.resumed))
+				}
+			}
+			if (st.to - st.from).Duration() >= shortest {
+				for _, r := range rest[:n] {
+					st.unserved = append(st.unserved, *r)
+				}
+				all = append(all, st)
+			}
+			rest = rest[n:]
+		}
+	}
+	slices.SortStableFunc(all, func(a, b streak) int { return cmp.Compare(b.to-b.from, a.to-a.from) })
+	return all
+}
+
+// partsOut returns the number of parts that were out during a streak, or 0 if chance may explain it. It reads the
+// selected requests of that period, at the nodes that served any such request then. Two tests must pass:
+//
+//   - So many requests without a success are unusual for their kinds of operations.
+//   - One rate of failures for the unserved parts and another for the rest fit far better than a common rate. This
+//     likelihood-ratio test charges for the choice of the parts, so that keys with a single request prove nothing.
+func (s survey) partsOut(st streak, selects func(use) bool) int {
+	startOf := func(t histories.Time) int {
+		return sort.Search(len(s.uses), func(i int) bool { return s.uses[i].began >= t })
+	}
+	period := s.uses[startOf(st.from):startOf(st.to+1)]
+	serving, served := map[server]bool{}, map[string]bool{}
+	for _, u := range period {
+		if selects(u) && u.outcome == succeeded && (!u.slow || u.ended < st.to) {
+			serving[server{u.node, u.write}] = true
+			for _, part := range u.parts {
+				served[part] = true
+			}
+		}
+	}
+	period = slices.DeleteFunc(slices.Clone(period), func(u use) bool {
+		return !selects(u) || !serving[server{u.node, u.write}] || s.total[u.write].Contains(u.began)
+	})
+	isOut := map[string]bool{} // has each part that got a request
+	for _, u := range period {
+		for _, part := range u.parts {
+			isOut[part] = isOut[part] || u.unserved() && !served[part]
+		}
+	}
+	var parts, common, within, rest share
+	for _, out := range isOut { // the order makes no difference
+		parts.add(out)
+	}
+	surprise := 0.0
+	for _, u := range period {
+		common.add(u.unserved())
+		if slices.ContainsFunc(u.parts, func(part string) bool { return isOut[part] }) {
+			within.add(u.unserved())
+			surprise -= math.Log((s.usual[u.f].some + 1) / (s.usual[u.f].all + 2))
+		} else {
+			rest.add(u.unserved())
+		}
+	}
+	gain := parts.logLikelihood() + within.logLikelihood() + rest.logLikelihood() - common.logLikelihood()
+	if !isOut[st.part] || within.some*rest.all <= rest.some*within.all || min(gain, surprise) < math.Log(oddsMin) {
+		return 0
+	}
+	return int(parts.some)
+}

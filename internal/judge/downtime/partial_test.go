@@ -1,0 +1,107 @@
+package downtime
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/testaid/short"
+)
+
+var threeKinds = []string{"read", "write", "cas"}
+
+func uniform(keys int) func(*rand.Rand) int { return func(r *rand.Rand) int { return r.IntN(keys) } }
+
+func skewed(keys int) func(*rand.Rand) int {
+	return func(r *rand.Rand) int { return r.IntN(1 + r.IntN(1+r.IntN(keys))) }
+}
+
+// longestStreak is the definition of a part's outage: the longest time from the start of one failed write to that of
+// another, if no write of their part began between them and succeeded.
+func longestStreak(h histories.History, partOf func(histories.Span) string) (longest time.Duration) {
+	since := map[string]histories.Time{}
+	for c := range h.Spans() {
+		switch part, at := partOf(c), h.Time(c.Begin); {
+		case h.F(c.Begin) == "read":
+		case c.Outcome == histories.OK:
+			delete(since, part)
+		case since[part] == 0:
+			since[part] = at
+		default:
+			longest = max(longest, (at - since[part]).Duration())
+		}
+	}
+	return longest
+}
+
+func TestPartialOutagesAgreeWithTheDefinition(t *testing.T) {
+	for seed := range short.Rounds(uint64(200)) {
+		r := rand.New(rand.NewPCG(seed, 2))
+		keys, shards, ofKind := 4+r.IntN(13), 2+r.IntN(3), seed%4 == 0
+		end := 6*second + time.Duration(r.Int64N(int64(5*second)))
+		out := failing("unavailable", func(c call) bool {
+			return c.f != "read" && c.in(3*second, end) && (ofKind && c.f == "cas" || !ofKind && c.key%shards == 0)
+		})
+		h := scene{[][]string{one, three}[seed%2], 100 + 100*r.Float64(), 14 * second, out, nil}.historyOf(t, seed, threeKinds, uniform(keys))
+		want := longestStreak(h, func(c histories.Span) string {
+			return map[bool]string{true: h.F(c.Begin), false: string(h.Key(c.Begin))}[ofKind]
+		})
+		var got []Outage
+		for _, o := range Outages(h, options, nil) {
+			if o.Part != "" {
+				got = append(got, o)
+			}
+		}
+		// A request that overlaps a success belongs to no streak.
+		if len(got) != 1 || got[0].Requests != "writes" || got[0].Open || got[0].Duration > want+5*ms || got[0].Duration < want-300*ms {
+			t.Errorf("seed %d: got %v, want one of %v", seed, got, want)
+		}
+		for limit, want := range map[time.Duration]checker.Verdict{want - 400*ms: checker.Invalid, end - 3*second: checker.Valid} {
+			if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
+				t.Errorf("seed %d, limit %v: got %v, want %v", seed, limit, r.Verdict, want)
+			}
+		}
+	}
+}
+
+func TestChanceMakesNoPartialOutage(t *testing.T) {
+	during := func(c call) bool { return c.in(3*second, 9*second) }
+	for name, s := range map[string]store{
+		"always flaky":      failing("busy", func(c call) bool { return c.IntN(3) == 0 }),
+		"flaky for a while": failing("busy", func(c call) bool { return during(c) && c.IntN(2) == 0 }),
+		"one kind is flaky": failing("conflict", func(c call) bool { return c.f == "cas" && c.IntN(3) > 0 }),
+		"a node is down":    failing("refused", func(c call) bool { return during(c) && c.node == "n1" }),
+		"followers":         failing("not-leader", func(c call) bool { return c.f != "read" && c.node != "n1" }),
+		"two brief outages": failing("refused", func(c call) bool { return c.in(3*second, 3600*ms) || c.in(6*second, 6600*ms) }),
+		"dead connections":  failing("reset", func(c call) bool { return c.in(3*second, 5*second) || during(c) && c.IntN(50) == 0 }),
+		"a lock stays held": func(c call) (time.Duration, string) {
+			return 0, map[bool]string{true: "busy", false: map[bool]string{true: "held"}[c.key == 0 && during(c)]}[c.IntN(10) == 0]
+		},
+	} {
+		for seed := range short.Rounds(uint64(60)) {
+			keys := []int{2, 16, 200, 100_000}[seed%4]
+			pick := []func(int) func(*rand.Rand) int{uniform, skewed}[seed/4%2](keys)
+			for _, o := range Outages(scene{three, float64(30 + 70*(seed%3)), 12 * second, s, nil}.historyOf(t, seed, threeKinds, pick), options, nil) {
+				if o.Part != "" {
+					t.Errorf("%s, seed %d: %v", name, seed, o)
+				}
+			}
+		}
+	}
+}
+
+func TestErrorsOfAUsersWorkloadMakeNoPartialOutage(t *testing.T) {
+	h := scene{one, 100, 8 * second, failing("sold out", func(c call) bool { return c.key == 0 && c.at > 3*second }), nil}.historyOf(t, 1, []string{"write"}, uniform(4))
+	own := options
+	own.Undeclared = true
+	if all := Outages(h, own, nil); len(all) > 0 {
+		t.Errorf("got %v", all)
+	}
+	if all := Outages(h, options, nil); len(all) != 1 || fmt.Sprint(all[0].Subject(), all[0].Open) != "writes (partial: key 0)true" {
+		t.Errorf("in a workload that declares its errors: got %v", all)
+	}
+}
