@@ -1,6 +1,7 @@
 package run
 
 import (
+	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
@@ -26,7 +27,8 @@ func (tr *Trial) withLastWrites(catchUp gen.Generator, canaries *canary.Phase) g
 	if tr.allowsLag() {
 		p.CatchUpLimit = limit
 	}
-	return &ifCaughtUp{canaries: canaries, limit: limit, catchUp: catchUp, writes: asFinal(limit, tr.Workload.LastWrites(p))}
+	anyLag := tr.traits().Immediate && !slices.Contains(strictModels, tr.Manifest.Model)
+	return &ifCaughtUp{canaries: canaries, limit: limit, anyLag: anyLag, catchUp: catchUp, writes: asFinal(limit, tr.Workload.LastWrites(p))}
 }
 
 // ifCaughtUp generates the operations of catchUp, and then the last writes. It leaves these out if the system has
@@ -36,6 +38,8 @@ type ifCaughtUp struct {
 	canaries        *canary.Phase
 	limit           time.Duration // of catchUp
 	catchUp, writes gen.Generator
+	// anyLag means that the model accepts some overdue reads, so they do not replace the last writes.
+	anyLag bool
 
 	began histories.Time // of catchUp; 0: it has not begun
 	late  bool           // the latest final operation was an overdue read, or one near the time limit
@@ -60,7 +64,7 @@ func (c *ifCaughtUp) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next := *c
 	next.catchUp, next.writes = gen.Tell(c.catchUp, ctx, ev), gen.Tell(c.writes, ctx, ev)
 	if ev.Final && ev.Type == histories.Invoke {
-		next.late = catchup.Late(ev)
+		next.late = catchup.Late(ev) && (!c.anyLag || ev.Ext[catchup.Arriving] != nil)
 	}
 	return &next
 }

@@ -68,6 +68,11 @@ func withhold(r *checker.Result, why reason.Reason) {
 // spread returns a generator in which a few clients of each node share its operations. Each client
 // stays at its own node, since it would need another process for any other.
 func (p Params) spread(past rounds.Past, ops []gen.Op) gen.Generator {
+	return p.spreadFrom(0, past, ops)
+}
+
+// spreadFrom is spread, but skips that many clients of each node before its first operation.
+func (p Params) spreadFrom(skipped int, past rounds.Past, ops []gen.Op) gen.Generator {
 	const perNodeMax = 4
 	serving := slices.DeleteFunc(slices.Clone(p.Nodes), func(node string) bool {
 		return !slices.ContainsFunc(past.Finals, func(ev gen.Op) bool { return ev.Node == node })
@@ -75,7 +80,7 @@ func (p Params) spread(past rounds.Past, ops []gen.Op) gen.Generator {
 	perNode := max(1, min(perNodeMax, p.Clients/len(serving)))
 	parts, given := make([][]gen.Generator, min(p.Clients, perNode*len(serving))), map[string]int{}
 	for _, op := range ops {
-		client := (slices.Index(serving, op.Node) + given[op.Node]%perNode*len(serving)) % len(parts)
+		client := (slices.Index(serving, op.Node) + (skipped+given[op.Node])%perNode*len(serving)) % len(parts)
 		parts[client] = append(parts[client], gen.Of(op))
 		given[op.Node]++
 	}

@@ -51,9 +51,13 @@ func (r revision) requests(writes []testCall) (all []testRequest) {
 	return all
 }
 
+// writeRefusals are the errors with which a working system may answer a write.
+var writeRefusals = []system.NoEffect{system.Mismatch, absent}
+
 // writeTest is the progress of lastWrites.
 type writeTest struct {
 	load      []loadRequest
+	failing   map[string]int // by key: the number of writes that have failed since its last acknowledged one
 	later     []testRequest
 	batchSize int
 	revisions []revision      // those that the load has had
@@ -89,17 +93,25 @@ func (l lastWrites) generator(p Params) gen.Generator {
 	}
 	return rounds.Plan[writeTest]{
 		Summarize: func(t writeTest, events []gen.Op) writeTest {
+			t.failing = copyOf(t.failing)
 			for _, ev := range events {
 				if r := loadRequestOf(ev); !slices.Contains(t.load, r) {
 					t.load = append(slices.Clip(t.load), r)
+				}
+				switch {
+				case ev.Type == histories.Invoke, ev.Key == nil, gen.ReadOnly(ev), slices.Contains(writeRefusals, system.NoEffect(ev.Error)):
+				case ev.Type == histories.OK:
+					delete(t.failing, string(ev.Key))
+				default:
+					t.failing[string(ev.Key)]++
 				}
 			}
 			return t
 		},
 		Next: func(t writeTest, past rounds.Past) (gen.Generator, writeTest) {
 			if past.Rounds == 0 {
-				t.later, t.batchSize = l.requests(p, t.load, past.Finals)
-				t.sender = testSender{refusals: []system.NoEffect{system.Mismatch, absent}, patience: stallLimit(p), spared: map[string]bool{}}
+				t.later, t.batchSize = l.requests(p, t.load, t.failing, past.Finals)
+				t.sender = testSender{refusals: writeRefusals, patience: stallLimit(p), spared: map[string]bool{}}
 				t.revisions = slices.DeleteFunc(slices.Clone(l.revisions), func(r revision) bool {
 					return !slices.Contains(t.load, loadRequest{f: r.f, event: histories.OK})
 				})
@@ -113,7 +125,8 @@ func (l lastWrites) generator(p Params) gen.Generator {
 }
 
 // requests returns all writes, and the size of a batch. There are none if no such write has succeeded in the load.
-func (l lastWrites) requests(p Params, load []loadRequest, finals []gen.Op) (requests []testRequest, batchSize int) {
+// The keys with the most failures come first, since they may never have recovered.
+func (l lastWrites) requests(p Params, load []loadRequest, failing map[string]int, finals []gen.Op) (requests []testRequest, batchSize int) {
 	var reads []gen.Op
 	for _, read := range finalReadsIn(finals) {
 		if read.succeeded {
@@ -123,6 +136,7 @@ func (l lastWrites) requests(p Params, load []loadRequest, finals []gen.Op) (req
 	if reads == nil {
 		return nil, 0
 	}
+	slices.SortStableFunc(reads, func(a, b gen.Op) int { return failing[string(b.Key)] - failing[string(a.Key)] })
 	objects, perNode := l.objects(p, reads), l.perNode
 	if len(objects) == 0 || !slices.Contains(load, loadRequest{f: objects[0](0).F, event: histories.OK}) {
 		return nil, 0

@@ -18,8 +18,15 @@ type rereads struct {
 	compares  bool // a read lags if another node returns something else, and the writes are not followed
 }
 
-// quietMin is the least time without an arrival after which rereads end.
-const quietMin = 3 * time.Second
+const (
+	// quietMin is the least time without an arrival after which rereads end.
+	quietMin = 3 * time.Second
+	// One address may hide several replicas, so one complete read proves little. Rereads go on until completeRounds
+	// in a row lack nothing, or have taken completeMax. Random reads then miss one of five replicas in 0.1% of all runs.
+	completeRounds, completeMax = 32, 2 * time.Second
+	// reconnectEvery is the number of these rounds that share their connections, each of which may stay at one replica.
+	reconnectEvery = 3
+)
 
 // catchUp is the Workload.CatchUp of r.
 func (r rereads) catchUp(p Params) gen.Generator {
@@ -30,31 +37,31 @@ func (r rereads) catchUp(p Params) gen.Generator {
 	return plan.Generator()
 }
 
-// next returns the next round of reads. The rounds end if nothing is missing, or after an overdue round in which
-// nothing has arrived.
+// next returns the next round of reads. The rounds end if nothing has been missing for long enough, or after an overdue
+// round in which something is missing and nothing has arrived.
 // If stale reads are allowed, the nodes agree and nothing has arrived at all, a round is overdue after quietMin.
 func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awaited) {
 	if a = a.afterFinals(past.Latest); past.Rounds == 0 {
 		a.arrived = past.Now // the first reads may all be empty
 	}
-	var again []gen.Op
+	var again, complete []gen.Op
 	agree := true
 	for _, read := range finalReadsIn(past.Finals) {
 		served := slices.DeleteFunc(slices.Clone(read.answers), refused)
 		differ := slices.ContainsFunc(served, func(done gen.Op) bool { return jsontext.Text(done.Value) != jsontext.Text(served[0].Value) })
-		if len(served) == 0 && read.succeeded { // an election is under way
-			served = read.answers
-		} else if !(differ && r.compares) && !slices.ContainsFunc(served, a.lacks) {
-			continue
+		switch {
+		case len(served) == 0 && read.succeeded: // an election is under way
+			again = append(again, read.repeats(read.answers)...)
+		case differ && r.compares, slices.ContainsFunc(served, a.lacks):
+			again, agree = append(again, read.repeats(served)...), agree && !differ
+		default:
+			complete = append(complete, read.repeats(served)...)
 		}
-		for _, done := range served {
-			again = append(again, gen.Op{F: read.asked.F, Key: read.asked.Key, Value: read.asked.Value, Node: done.Node})
-		}
-		agree = agree && !differ
 	}
 	if again == nil {
-		return nil, a
+		return r.confirm(p, a, past, complete)
 	}
+	a.complete = 0
 	quiet, nothingArrived := (past.Now - a.arrived).Duration(), a.arrived.Add(past.Waited) <= past.Now
 	overdue := quiet >= max(p.Recovery, quietMin)
 	switch provesLoss := r.converges && past.Finals[0].Ext[catchup.Overdue] != nil; { // without the mark, the first reads had the deadline
@@ -68,7 +75,24 @@ func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awa
 		return nil, a
 	}
 	a.overdue = overdue
-	return gen.Seq(gen.Sleep(p.pause(past)), p.marked(past, overdue, p.spread(past, again))), a
+	return gen.Seq(gen.Sleep(p.pause(past)), p.marked(past, overdue, p.spreadFrom(a.turn, past, again))), a
+}
+
+// confirm returns a round that repeats the reads, all of which were complete, or nil if they have been so for long enough.
+func (r rereads) confirm(p Params, a awaited, past rounds.Past, reads []gen.Op) (gen.Generator, awaited) {
+	if a.complete++; a.complete == 1 {
+		a.completed = past.Now
+	}
+	if r.compares || reads == nil || a.complete == completeRounds || past.Now >= a.completed.Add(min(completeMax, p.CatchUpLimit/10)) {
+		return nil, a
+	}
+	a.turn++
+	if r.converges && a.complete%reconnectEvery == 0 { // other models may promise something for each connection
+		for i := range reads {
+			reads[i] = catchup.With(reads[i], catchup.Reconnect, true)
+		}
+	}
+	return p.marked(past, a.overdue, p.spreadFrom(a.turn, past, reads)), a
 }
 
 // A finalRead is a request of the final phase, with each node's latest answer: a result or a refusal.
@@ -76,6 +100,14 @@ type finalRead struct {
 	asked     gen.Op
 	answers   []gen.Op
 	succeeded bool // some node has returned a result at some time
+}
+
+// repeats returns the request for the node of each answer.
+func (r *finalRead) repeats(answers []gen.Op) (reads []gen.Op) {
+	for _, done := range answers {
+		reads = append(reads, gen.Op{F: r.asked.F, Key: r.asked.Key, Value: r.asked.Value, Node: done.Node})
+	}
+	return reads
 }
 
 func finalReadsIn(finals []gen.Op) (reads []*finalRead) {

@@ -137,6 +137,12 @@ func (o outcome) String() string {
 func (s subject) run(t *testing.T, b behaviour) outcome {
 	t.Helper()
 	tr, w := s.prepare(t, b)
+	return perform(t, tr, w)
+}
+
+// perform performs and judges a trial in the world w.
+func perform(t *testing.T, tr *run.Trial, w *world) outcome {
+	t.Helper()
 	var ops histories.Builder
 	if err := run.Loop(t.Context(), tr.Plan(0), w, ops.Add); err != nil {
 		t.Fatal(err)

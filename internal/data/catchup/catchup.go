@@ -34,7 +34,7 @@ func Advice(flag string) string {
 		"If the last reads failed, see their errors in the history"
 }
 
-// With returns op with a value for the field Overdue or Arriving.
+// With returns op with a value for the field Overdue, Arriving or Reconnect.
 func With(op histories.Op, field string, value bool) histories.Op {
 	return with(op, field, strconv.AppendBool(nil, value))
 }

@@ -24,31 +24,34 @@ func (a *Account) testsFailedFor() time.Duration {
 	return min(a.Recovery, (a.tests[len(a.tests)-1].ended - a.tests[0].began).Duration())
 }
 
-// A keyWrites has the outcomes of the requests of one name on one key.
+// A keyWrites has the outcomes of the writes of one name on one key after the load, apart from the canaries.
 type keyWrites struct {
-	served   bool             // during the load
-	answered bool             // a test request has succeeded, or was rightly refused
-	failed   []histories.Span // the other test requests
+	answered bool // one has succeeded, or was rightly refused
+	failed   []histories.Span
 }
 
-// unwritableKey returns a sentence about a key whose test requests all nodes have failed for the recovery time, while they
-// acknowledged others. Otherwise it returns "". The canaries would notice such a key only if the load happened to use it.
+// unwritableKey returns a sentence about a key whose writes after the load all nodes have failed for the recovery time,
+// while they acknowledged others. Otherwise it returns "". The canaries would notice such a key only if the load happened
+// to use it. A transaction does not say which of its keys has failed it, so any acknowledged one clears a key.
 func (j judge) unwritableKey(a *Account) string {
 	if !slices.ContainsFunc(a.tests, call.succeeded) || !slices.ContainsFunc(a.tests, func(c call) bool { return !c.succeeded() }) {
 		return ""
 	}
 	byKey, order := map[scope]*keyWrites{}, []scope(nil)
 	for c := range j.h.Spans() {
-		for _, key := range objectsOf(j.h, c.Begin) {
+		if !j.h.Final(c.Begin) || c.End == histories.Never || j.ReadOnly(j.h.At(c.Begin)) {
+			continue
+		}
+		for _, key := range Objects(j.h, c.Begin, true) {
 			in := scope{class: class{f: j.h.F(c.Begin)}, key: key}
 			if byKey[in] == nil {
 				byKey[in], order = &keyWrites{}, append(order, in)
 			}
 			switch k := byKey[in]; {
-			case !j.h.Final(c.Begin):
-				k.served = k.served || c.Outcome == histories.OK
-			case !catchup.IsTest(j.h, c.Begin), catchup.IsCanary(j.h, c.Begin), c.End == histories.Never:
-			case c.Outcome == histories.OK, j.Declares(in.f, j.h.Error(c.End)):
+			case c.Outcome == histories.OK:
+				k.answered = true
+			case catchup.IsCanary(j.h, c.Begin):
+			case j.Declares(in.f, j.h.Error(c.End)):
 				k.answered = true
 			default:
 				k.failed = append(k.failed, c)
@@ -58,7 +61,7 @@ func (j judge) unwritableKey(a *Account) string {
 	for _, in := range order {
 		k := byKey[in]
 		servedLater := a.Canaries != nil && slices.ContainsFunc(a.Canaries.calls, func(c call) bool { return in.contains(c.scope) && c.succeeded() })
-		if !k.served || k.answered || len(k.failed) < 2 || servedLater {
+		if k.answered || len(k.failed) < 2 || servedLater {
 			continue
 		}
 		first, last := k.failed[0].Begin, k.failed[len(k.failed)-1].End

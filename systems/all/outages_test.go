@@ -1,0 +1,129 @@
+package all
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/torture-harness/torture/checker"
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/system"
+	"github.com/torture-harness/torture/targets"
+)
+
+func (s subject) limited(limit time.Duration) subject {
+	s.MaxOutage = &limit
+	return s
+}
+
+// behindOneAddress returns the target of a user's system with the only node n1.
+func behindOneAddress() targets.Target {
+	s := anySystem().System(targets.Params{})
+	s.Nodes = s.Nodes[:1]
+	return realsystem.OfSystem(s)
+}
+
+func TestLoadGoesOnUntilALimitedOutageHasEnded(t *testing.T) {
+	down := behaviour{answer: answering(histories.Fail, "no quorum", func(op histories.Op) bool {
+		return 5*time.Second < op.Time.Duration() && op.Time.Duration() < 9*time.Second
+	})}
+	for limit, want := range map[time.Duration]checker.Verdict{3 * time.Second: checker.Invalid, 5 * time.Second: checker.Valid} {
+		s := subjectOf(anySystem(), "register", "", 1).limited(limit)
+		s.Recovery = 4 * time.Second
+		if o := s.run(t, down); o.Verdict != want {
+			t.Errorf("limit %v: %v", limit, o)
+		}
+	}
+}
+
+func TestEveryWorkloadShowsAnOutageOfEffects(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		s = s.limited(1500 * time.Millisecond)
+		if o := s.run(t, behaviour{}); o.Verdict != checker.Valid && !o.has("long-outage") || o.has("long-outage") && s.target.Name == anySystem().Name {
+			t.Errorf("a correct store: %v", o)
+		}
+		if s.target.Name != anySystem().Name {
+			return
+		}
+		noCommits := func(op histories.Op) bool {
+			return midway < op.Time && op.Time < midway.Add(2500*time.Millisecond) && !gen.ReadOnly(op) && op.F != "dequeue"
+		}
+		if o := s.run(t, behaviour{answer: answering(histories.Fail, "no quorum", noCommits)}); !o.has("long-outage") {
+			t.Error(o)
+		}
+	})
+}
+
+func TestRefusalsWithoutGroundsAreAnOutage(t *testing.T) {
+	for _, c := range []struct{ workload, f, err string }{{"lock", "acquire", "held"}, {"kafka-txn", "txn", "aborted"}, {"idempotency", "submit", "key-in-use"}} {
+		refuses := func(op histories.Op) bool {
+			return op.F == c.f && !gen.ReadOnly(op) && midway < op.Time && op.Time < midway.Add(2500*time.Millisecond)
+		}
+		s := subjectOf(anySystem(), c.workload, "", 1).limited(1500 * time.Millisecond)
+		if o := s.run(t, behaviour{answer: answering(histories.Fail, c.err, refuses)}); !o.has("long-outage") {
+			t.Errorf("%s: %v", c.workload, o)
+		}
+	}
+}
+
+func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {
+	for _, c := range []struct{ workload, keys, part, err string }{
+		{"register", "uniform:32", `"k27"`, "read-only"},
+		{"kafka", "", `["send",1,`, string(system.NotLeader)},
+		{"kafka-txn", "", `["send",1,`, string(system.NotLeader)},
+	} {
+		for seed := range uint64(3) {
+			s := subjectOf(anySystem(), c.workload, "", seed+1)
+			s.Keys, s.Rate = c.keys, 150
+			stuck := func(op histories.Op) bool {
+				return op.Time > midway && !gen.ReadOnly(op) && (string(op.Key) == c.part || strings.Contains(string(op.Value), c.part))
+			}
+			if o := s.run(t, behaviour{answer: answering(histories.Fail, c.err, stuck)}); o.Verdict == checker.Valid || o.Verdict == checker.Vacuous {
+				t.Errorf("%s: %v", c.workload, o)
+			}
+		}
+	}
+}
+
+func TestOneLuckyReadHidesNoReplica(t *testing.T) {
+	for _, c := range []struct{ workload, model string }{{"eventual-set", ""}, {"list-append", "serializable"}} {
+		for seed := range uint64(8) {
+			for _, stops := range []bool{false, true} {
+				s, r := subjectOf(behindOneAddress(), c.workload, c.model, seed+1), rand.New(rand.NewPCG(seed, 4))
+				s.Recovery = []time.Duration{0, 2 * time.Second}[seed%2]
+				b := behaviour{faultless: true, lag: 50 * time.Millisecond, replica: func(op histories.Op) string {
+					if returnsData(op) {
+						return []string{"n1", "n2", "n3"}[r.IntN(3)]
+					}
+					return "n1"
+				}}
+				if stops {
+					b.loses = losing(midway, toN3).loses
+				}
+				tr, w := s.prepare(t, b)
+				w.nodes, w.replicas["n2"], w.replicas["n3"] = []string{"n1", "n2", "n3"}, replica{}, replica{}
+				if o := perform(t, tr, w); (o.Verdict == checker.Valid) == stops {
+					t.Errorf("%s, a replica stops: %t: %v", c.workload, stops, o)
+				}
+			}
+		}
+	}
+}
+
+// The final reads cannot tell this store from one that orders concurrent writes in its own way.
+func TestOverdueReadsThatProveNothingAreFollowedByTestRequests(t *testing.T) {
+	dropping := func(tx *transaction, op histories.Op) any {
+		if tx.now > histories.Time(5800*time.Millisecond) && op.F == "write" && op.Node == "n3" && len(tx.data[string(op.Key)]) > 0 {
+			return nil
+		}
+		return serveRegisters(tx, op)
+	}
+	for seed := range uint64(8) {
+		if o := subjectOf(anySystem(), "register", "monotonic-reads", seed+1).run(t, behaviour{service: dropping}); !o.standsStill() {
+			t.Error(o)
+		}
+	}
+}
