@@ -466,7 +466,7 @@ func TestOnlyEffectsEndAnOutageAndClientsBeginNone(t *testing.T) {
 			case at == 2*second:
 				return scripted{f: "write", took: 2 * second}
 			case during(at):
-				return scripted{node: "n2", f: "read", err: "refused"}
+				return scripted{node: "n2", f: "read", took: 300 * ms, err: "refused"}
 			case turn(at):
 				return scripted{f: "write"}
 			}
@@ -490,6 +490,25 @@ func TestOnlyEffectsEndAnOutageAndClientsBeginNone(t *testing.T) {
 		}
 		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestSlowStartOfAFurtherClientDecidesNothing(t *testing.T) {
+	h := everyTenMs(t, func(at time.Duration) scripted {
+		switch {
+		case at == 2*second:
+			return scripted{f: "write", took: 2 * second, err: "timeout"}
+		case at == 2400*ms:
+			return scripted{f: "write", took: 1500 * ms, ext: map[string]json.RawMessage{outage.StartField: histories.Encode(1500 * ms)}}
+		case 2*second < at && at < 4*second:
+			return scripted{}
+		}
+		return scripted{f: "write"}
+	})
+	for limit, want := range map[time.Duration]checker.Verdict{300 * ms: checker.Invalid, second: checker.Unknown, 2 * second: checker.Valid} {
+		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
+			t.Errorf("limit %v: got %v, want %v", limit, r.Verdict, want)
 		}
 	}
 }

@@ -44,8 +44,8 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			}
 			if counted <= limit {
 				atMost := out.resumed - out.From - excused.Within(out.From, out.resumed)
-				if out.Open && out.Failed >= unusualRequests && atMost.Duration() > limit {
-					found.Undecided(fmt.Sprintf("%s. The load ended before this outage did, so it may exceed the limit of %v", out, limit))
+				if out.endless && atMost.Duration() > limit {
+					found.Undecided(fmt.Sprintf("%s. The load ended or waited for a client before this outage had ended, so it may exceed the limit of %v", out, limit))
 				}
 				continue
 			}

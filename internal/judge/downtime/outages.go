@@ -49,7 +49,7 @@ type Outage struct {
 
 	From     histories.Time `json:"from"`
 	Duration time.Duration  `json:"duration"`
-	// Open means that clients stopped trying before a request succeeded, so the outage may have lasted longer.
+	// Open means that clients stopped trying, or were still starting, before a request succeeded. So the outage may have lasted longer.
 	Open bool `json:"open,omitempty"`
 	// Ops are the first and the last op of its requests.
 	Ops [2]int `json:"ops"`
@@ -66,6 +66,7 @@ type Outage struct {
 	Delayed int `json:"delayed,omitempty"`
 
 	resumed histories.Time // of an open outage: the next success of its requests, or never
+	endless bool           // it is open, and no accident such as a timeout of the last request
 }
 
 const never = histories.Time(math.MaxInt64)
@@ -222,19 +223,18 @@ func usualService(requests []request) service {
 	return s
 }
 
-// hidesReader reports whether the outage of reads o may be the work of the clients: all reads have failed promptly, and
-// a node that serves reads got none, since its clients hung in writes. The requests are those that were unserved.
+// hidesReader reports whether the outage of reads o may be the work of the clients: no read has waited for its end, and
+// a node that serves reads got none, since its clients were busy with writes. The requests are the unserved ones.
 func (s service) hidesReader(o Outage, reads, writes []request) bool {
 	during := func(r request) bool { return r.began < o.To() && r.ended > o.From }
-	hung := func(r request) bool { return during(r) && (r.ended-r.began).Duration() >= Shortest }
 	asked := map[string]bool{}
 	for _, r := range reads {
-		if hung(r) {
+		if r.slow && during(r) && (r.ended-r.began).Duration() >= Shortest {
 			return false
 		}
-		asked[r.node] = asked[r.node] || during(r)
+		asked[r.node] = asked[r.node] || !r.slow && during(r)
 	}
-	return slices.ContainsFunc(writes, func(w request) bool { return hung(w) && s.serving[server{node: w.node}] && !asked[w.node] })
+	return slices.ContainsFunc(writes, func(w request) bool { return during(w) && s.serving[server{node: w.node}] && !asked[w.node] })
 }
 
 // latencies counts requests by the number of binary digits of their latency.
@@ -272,6 +272,8 @@ type success struct {
 	op   int
 	at   histories.Time
 	node string
+
+	starting histories.Time // see request
 }
 
 // A gap lies between two successes. The time before the first is none, since the system is still starting.
@@ -294,7 +296,7 @@ func (m *meter) add(r request) {
 	if r.outcome != succeeded {
 		return
 	}
-	next := success{r.end, r.ended, r.node}
+	next := success{r.end, r.ended, r.node, r.starting}
 	if m.successes++; m.successes == 1 {
 		m.first = next
 	} else if (next.at - m.last.at).Duration() >= m.shortest {
@@ -332,6 +334,12 @@ func (m *meter) outages(total []Outage) (all []Outage) {
 			}
 			o := Outage{Requests: m.requests, From: tried[0].began, Duration: (min(to, end) - tried[0].began).Duration(), resumed: end}
 			o.Open = end > to.Add(idle) && (n < len(tried) || g.refused <= to.Add(idle))
+			// The next success might have come sooner, if its client had been ready.
+			ready := max(end-g.next.starting, tried[n-1].began)
+			if g.next.starting.Duration() >= Shortest && ready.Add(Shortest) <= o.To() && !slices.ContainsFunc(tried[:n], func(r request) bool { return r.slow }) {
+				o.Duration, o.Open = (ready - o.From).Duration(), true
+			}
+			o.endless = o.Open && (o.To() < min(to, end) || n >= unusualRequests)
 			certain := g.metServers(tried[:n]) || ofLoad(tried[:n]) >= unusualRequests && o.Duration >= unusualGaps*pace ||
 				slices.ContainsFunc(tried[:n], func(r request) bool { return inTotal[r.end] })
 			if certain && o.Duration >= m.shortest {

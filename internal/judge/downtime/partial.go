@@ -26,6 +26,8 @@ const (
 	// triesMax is the number of streaks of similar start and length that are tested in vain. It keeps the work for a
 	// flaky system nearly linear.
 	triesMax = 8
+	// The load has moved on to other keys if a key gets no request for retiredGaps times their mean distance.
+	retiredGaps = 5
 )
 
 // A use is a request with the names of its parts.
@@ -139,8 +141,10 @@ func (s survey) outages(known []Outage, shortest time.Duration, name func(part s
 				tries[similar]++
 				continue
 			}
-			pause := s.pauseAfter(st.to)
-			o.Others, o.Open = out-1, st.resumed > pause && pause <= st.to.Add(idleMin)
+			n := len(st.unserved)
+			pause, retired := s.pauseAfter(st.to), st.unserved[n-1].ended.Add(retiredGaps*o.Duration/time.Duration(n))
+			o.Others, o.Open = out-1, st.resumed > pause && pause <= retired
+			o.endless = o.Open
 			known = append(known, o.with(st.unserved))
 		}
 	}

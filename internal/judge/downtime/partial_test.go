@@ -94,6 +94,18 @@ func TestChanceMakesNoPartialOutage(t *testing.T) {
 	}
 }
 
+func TestKeyThatTheLoadHasLeftHasNoOpenOutage(t *testing.T) {
+	requests := 0
+	pick := func(r *rand.Rand) int { // key 0 is replaced after about 7 s
+		requests++
+		return requests/700 + r.IntN(3)
+	}
+	h := scene{one, 100, 8 * second, failing("gone", func(c call) bool { return c.key == 0 && c.at > 5*second }), nil}.historyOf(t, 1, []string{"write"}, pick)
+	if all := Outages(h, options, nil); len(all) != 1 || all[0].Open {
+		t.Errorf("got %v", all)
+	}
+}
+
 func TestErrorsOfAUsersWorkloadMakeNoPartialOutage(t *testing.T) {
 	h := scene{one, 100, 8 * second, failing("sold out", func(c call) bool { return c.key == 0 && c.at > 3*second }), nil}.historyOf(t, 1, []string{"write"}, uniform(4))
 	own := options

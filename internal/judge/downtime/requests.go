@@ -51,6 +51,7 @@ const (
 type request struct {
 	begin, end   int // indices of its ops; a request that is only a record has one
 	began, ended histories.Time
+	starting     histories.Time // the time before began for which torture was starting its client
 	f, node, err string
 	write        bool
 	final        bool // it follows the load
@@ -104,8 +105,9 @@ func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
 		if kinds.Takes(r.f) {
 			result = h.Value(i)
 		}
-		if wait, ok := jsontext.Integer(h.Ext(i, outage.StartField)); ok { // torture was starting a client
-			r.began = min(r.began+histories.Time(max(0, wait)), h.Time(i))
+		if wait, ok := jsontext.Integer(h.Ext(i, outage.StartField)); ok {
+			r.starting = min(histories.Time(max(0, wait)), h.Time(i)-r.began)
+			r.began += r.starting
 		}
 	case p == histories.World && i > 0 && catchup.IsCanary(h, i-1): // the record of that operation
 		return r, false
