@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/internal/judge/downtime"
 	"github.com/torture-harness/torture/internal/judge/refusal"
+	"github.com/torture-harness/torture/internal/workloads/relief"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -21,6 +22,19 @@ func (tr *Trial) downtimeCheckers() (all []checker.Checker) {
 		all = append(all, downtime.Deployment(o, m.Recovery))
 	}
 	return all
+}
+
+// relief returns the watch over the hanging requests of a drill, or nil. With the limit 0, a further client could only
+// add failures. A generator program may rely on the true outcome of each request.
+func (tr *Trial) relief() *relief.Watch {
+	period, limit := tr.Manifest.Timeout, tr.Manifest.MaxOutage
+	if limit != nil {
+		period = min(period, *limit)
+	}
+	if !tr.drills() || tr.ownWorkload() || period == 0 {
+		return nil
+	}
+	return relief.New(period)
 }
 
 // requestOptions returns the meaning of the errors of the trial's requests. An error with which a node may

@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/data/rollout"
 	"github.com/torture-harness/torture/internal/workloads/canary"
+	"github.com/torture-harness/torture/internal/workloads/relief"
 )
 
 // Plan is the input of Loop besides the world.
@@ -36,6 +37,8 @@ type Plan struct {
 	load *loadSwitch
 	// replicas decides when the probed replicas have caught up; nil: no node is probed.
 	replicas *replica.Account
+	// relief frees the threads whose requests hang; nil: each waits for its request.
+	relief *relief.Watch
 }
 
 // ErrStuck is the error of a generator that waits for an event while no operation is in
@@ -126,10 +129,14 @@ func (l *loop) step(ctx context.Context) (done bool, err error) {
 	if roles := l.world.Roles(); !slices.Equal(roles, l.view.Roles()) {
 		l.view, l.calm = l.view.WithRoles(roles), 0
 	}
+	l.relieve()
+	unasked := l.Generator
 	op, until, err := l.ask()
 	switch {
 	case err != nil:
 		return false, err
+	case op != nil && op.Final && l.relief.Pending(): // the generator does not know that the load still goes on
+		l.Generator, until = unasked, forever
 	case op != nil:
 		return false, l.begin(*op)
 	case l.Generator == nil && len(l.open) == 0 && len(l.patient) == 0:
@@ -138,6 +145,9 @@ func (l *loop) step(ctx context.Context) (done bool, err error) {
 
 	if len(l.patient) > 0 {
 		until = min(until, l.patient[0].Time)
+	}
+	if next := l.relief.Next(); next > 0 {
+		until = min(until, next)
 	}
 	if until == forever && len(l.open) == 0 {
 		return false, ErrStuck
@@ -149,12 +159,22 @@ func (l *loop) step(ctx context.Context) (done bool, err error) {
 	return false, errors.Join(err, l.happened(got, ok))
 }
 
+// relieve lets the threads whose requests hang go on as new processes, as after a timeout.
+func (l *loop) relieve() {
+	for _, op := range l.relief.Relieve(l.view.Time) {
+		op.Index, op.Time, op.Type, op.Error = l.events-1, l.view.Time, histories.Info, "timeout"
+		l.view = l.view.After(op)
+		l.Generator, l.calm = gen.Tell(l.Generator, l.view, op), 0
+		l.view = l.view.Renew(op.Process)
+	}
+}
+
 // beginCanaries replaces the exhausted generator by that of the canaries, and reports whether there is one.
 func (l *loop) beginCanaries() bool {
 	if l.canaries == nil {
 		return false
 	}
-	l.Generator, l.calm = l.canaries.Begin(l.view), 0
+	l.Generator, l.calm, l.relief = l.canaries.Begin(l.view), 0, nil
 	if l.Deadline > 0 {
 		l.Deadline = max(l.Deadline, l.view.Time.Add(l.grace))
 	}
@@ -208,6 +228,7 @@ func (l *loop) begin(op histories.Op) error {
 	l.view = l.view.After(op)
 	op.Index = l.events
 	l.open[op.Process] = op
+	l.relief.Note(op)
 	if err := l.note(op, true); err != nil { // before the world can act on it
 		return err
 	}
@@ -235,6 +256,12 @@ func (l *loop) happened(op histories.Op, ok bool) error {
 	delete(l.open, op.Process)
 	if err := l.amiss(invoked, &op); err != nil {
 		return err
+	}
+	relieved := l.relief.Relieved(op.Process)
+	l.relief.Note(op)
+	if relieved {
+		l.canaries.Withhold(op)
+		return l.note(op, false)
 	}
 	if op.Final && op.Type == histories.OK && l.grace > 0 && l.Deadline > 0 {
 		l.Deadline = max(l.Deadline, op.Time.Add(l.grace))

@@ -258,7 +258,7 @@ func (tr *Trial) Plan(start histories.Time) Plan {
 		p.Generator = tr.clock().replay(tr)
 		limit = max(limit, histories.Time(m.End))
 	} else {
-		p.canaries = tr.subject().canaries()
+		p.canaries, p.relief = tr.subject().canaries(), tr.relief()
 		if !tr.Place.InProcess() {
 			p.load = &loadSwitch{}
 		}

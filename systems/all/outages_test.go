@@ -9,7 +9,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -67,6 +69,66 @@ func TestRefusalsWithoutGroundsAreAnOutage(t *testing.T) {
 			t.Errorf("%s: %v", c.workload, o)
 		}
 	}
+}
+
+// A drillWorld has connections that hang from the fault on. Those of later processes hang only until it has lasted for outage.
+type drillWorld struct {
+	*world
+	outage time.Duration
+	hang   time.Duration // after which an old connection succeeds; 0: it times out
+	fault  histories.Time
+	old    map[histories.Process]bool
+}
+
+func (w *drillWorld) Invoke(op histories.Op) {
+	if op.F == histories.Inject {
+		w.fault = w.now
+	}
+	if op.Process.Client() && (w.fault == 0 || w.now < w.fault.Add(w.outage)) {
+		w.old[op.Process] = true
+	}
+	switch {
+	case w.fault == 0 || !w.old[op.Process]:
+		w.world.Invoke(op)
+	case w.hang > 0:
+		delete(w.old, op.Process)
+		w.after(w.hang, func() { w.world.Invoke(op) })
+	default:
+		op.Type, op.Error = histories.Info, "timeout"
+		w.after(w.timeout, func() { w.ready = append(w.ready, op) })
+	}
+}
+
+// drill performs a drill of s behind one address, with two clients and the limit 1 s.
+func (s subject) drill(t *testing.T, w drillWorld) outcome {
+	sys, place := behindOneAddress().System(targets.Params{}), run.Place{Name: "external", External: true, Timeout: time.Second, Interval: time.Second}
+	sys.Nodes[0].Address = "store:1"
+	s = s.limited(time.Second)
+	s.Services = []string{"store"}
+	s.World, s.Drill, s.Clients, s.Timeout, s.Recovery = place.Name, &store.Drill{Fault: "fail over"}, 2, 3*time.Second, time.Second
+	tr, err := run.NewTrial(realsystem.OfSystem(sys), s.Manifest, nil, place)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.world = &world{serve: services[s.Workload], nodes: tr.Nodes, timeout: s.Timeout, rand: rand.New(rand.NewPCG(s.Seed, 0)), replicas: map[string]replica{"n1": {}}}
+	w.old = map[histories.Process]bool{}
+	return perform(t, tr, &w)
+}
+
+func TestOldConnectionsThatHangAreNoOutage(t *testing.T) {
+	eachSubject(t, func(t *testing.T, s subject) {
+		if s.target.Name != anySystem().Name || s.Variants != nil {
+			return
+		}
+		for _, hang := range []time.Duration{0, 2500 * time.Millisecond} {
+			if o := s.drill(t, drillWorld{outage: 200 * time.Millisecond, hang: hang}); o.Verdict != checker.Valid {
+				t.Errorf("a brief failover, after which old connections hang for %v: %v", hang, o)
+			}
+			if o := s.drill(t, drillWorld{outage: 1500 * time.Millisecond, hang: hang}); !o.has("long-outage") {
+				t.Errorf("a long failover, after which old connections hang for %v: %v", hang, o)
+			}
+		}
+	})
 }
 
 func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {

@@ -141,7 +141,7 @@ func (s subject) run(t *testing.T, b behaviour) outcome {
 }
 
 // perform performs and judges a trial in the world w.
-func perform(t *testing.T, tr *run.Trial, w *world) outcome {
+func perform(t *testing.T, tr *run.Trial, w run.World) outcome {
 	t.Helper()
 	var ops histories.Builder
 	if err := run.Loop(t.Context(), tr.Plan(0), w, ops.Add); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/secret"
 	"github.com/torture-harness/torture/internal/faults/drill"
+	"github.com/torture-harness/torture/internal/workloads/relief"
 	"github.com/torture-harness/torture/internal/worlds/child"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/nemesis"
@@ -75,7 +76,7 @@ func newDrilled(w *world, c Commands, limit time.Duration, s run.Setting) (d *dr
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the process that executes the commands of the drill: %w", err)
 	}
-	w.Calls = NewCalls(context.Background(), w.tr.Manifest.Clients+1, d.perform)
+	w.Calls = NewCalls(context.Background(), w.tr.Manifest.Clients+1+relief.PerNode*len(w.tr.Nodes), d.perform)
 	w.close = sync.OnceValue(d.end)
 	return d, nil
 }

@@ -122,6 +122,9 @@ func (p *Phase) Note(ctx gen.Context, ev histories.Op) (ops []histories.Op) {
 	return append(ops, ev)
 }
 
+// Withhold keeps Note from passing the completion ev to the workload, which has been told of another one.
+func (p *Phase) Withhold(ev histories.Op) { p.told = ev.Index }
+
 // Faulty reports whether the end of some fault has not been verified.
 func (p *Phase) Faulty() bool { return p.account.Faulty() }
 

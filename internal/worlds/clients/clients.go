@@ -71,6 +71,7 @@ type Group struct {
 	supports []string // see Supports
 	padded   padding.Ledger
 	probes   sync.Map // by node: the idle system.Client of Probe
+	latest   sync.Map // by thread: the process of its latest operation
 	surveyed bool     // the user has been told of a built-in client's server
 	refusals []string // those of the set-up that the user has been told of, without their numbers
 }
@@ -158,6 +159,8 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	if canary.Reconnects(op) && !shared {
 		g.retire(op.Process)
 	}
+	thread := int(op.Process) % max(1, g.cfg.Clients)
+	g.latest.Store(thread, op.Process)
 	idle := g.pools[op.Node]
 	c := idle.take(op.Process)
 	if c == nil && shared {
@@ -199,7 +202,9 @@ func (g *Group) Invoke(ctx context.Context, op histories.Op) histories.Op {
 	idle.keep(op.Process, c)
 	// After an unknown outcome, the process has no further operations at any node. After a failed
 	// final operation, a client that never reconnects must not make the node look unrecovered.
-	spent := done.Type == histories.Info || done.Type == histories.Fail && op.Final && !g.refusesTest(op, done)
+	// A process also ends if its thread has been relieved of this operation.
+	latest, _ := g.latest.Load(thread)
+	spent := latest != op.Process || done.Type == histories.Info || done.Type == histories.Fail && op.Final && !g.refusesTest(op, done)
 	if spent && !shared {
 		if quick := took < g.cfg.Timeout/2; quick && !op.Final { // after a timeout, a start hardly lowers the load further
 			g.replenish(op.Node, waited > 0)
