@@ -133,10 +133,7 @@ func (s survey) outages(known []Outage, shortest time.Duration, name func(part s
 			if tries[similar] == triesMax || slices.ContainsFunc(known, func(k Outage) bool { return k.covers(o) }) {
 				continue
 			}
-			out := s.partsOut(st, func(u use) bool { return u.write == (write == 1) })
-			if out == 0 { // a shard often fails both, and then has more evidence
-				out = s.partsOut(st, func(use) bool { return true })
-			}
+			out := s.prove(st)
 			if out == 0 {
 				tries[similar]++
 				continue
@@ -192,6 +189,21 @@ func (s survey) streaks(write bool, shortest time.Duration) (all []streak) {
 	return all
 }
 
+// prove returns partsOut for the first choice of requests with a result. A shard often fails both reads and writes, and
+// then has more evidence in both. An outage of all parts blurs the evidence, unless it only results from that of most.
+func (s survey) prove(st streak) int {
+	sameClass := func(u use) bool { return u.write == st.unserved[0].write }
+	outsideTotal := func(u use) bool { return !s.total[u.write].Contains(u.began) }
+	for _, selects := range []func(use) bool{
+		sameClass, func(use) bool { return true }, func(u use) bool { return sameClass(u) && outsideTotal(u) }, outsideTotal,
+	} {
+		if out := s.partsOut(st, selects); out > 0 {
+			return out
+		}
+	}
+	return 0
+}
+
 // partsOut returns the number of parts that were out during a streak, or 0 if chance may explain it. It reads the
 // selected requests of that period, at the nodes that served any such request then. Two tests must pass:
 //
@@ -213,7 +225,7 @@ func (s survey) partsOut(st streak, selects func(use) bool) int {
 		}
 	}
 	period = slices.DeleteFunc(slices.Clone(period), func(u use) bool {
-		return !selects(u) || !serving[server{u.node, u.write}] || s.total[u.write].Contains(u.began)
+		return !selects(u) || !serving[server{u.node, u.write}]
 	})
 	isOut := map[string]bool{} // has each part that got a request
 	for _, u := range period {

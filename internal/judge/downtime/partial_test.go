@@ -68,6 +68,17 @@ func TestPartialOutagesAgreeWithTheDefinition(t *testing.T) {
 	}
 }
 
+// Successes are then so rare that some periods look like outages of all keys.
+func TestOutageOfMostKeysIsFoundAtALowRate(t *testing.T) {
+	most := failing("unavailable", func(c call) bool { return c.in(3*second, 6*second) && c.key%4 > 0 })
+	for seed := range short.Rounds(uint64(100)) {
+		h := scene{one, 30, 9 * second, most, nil}.historyOf(t, seed, []string{"read", "write"}, uniform(16))
+		if r := judge(Limit(options, 2*second, outage.Needs{}), h); r.Verdict != checker.Invalid {
+			t.Errorf("seed %d: got %v", seed, Outages(h, options, nil))
+		}
+	}
+}
+
 func TestChanceMakesNoPartialOutage(t *testing.T) {
 	during := func(c call) bool { return c.in(3*second, 9*second) }
 	for name, s := range map[string]store{
