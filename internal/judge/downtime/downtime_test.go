@@ -495,20 +495,22 @@ func TestOnlyEffectsEndAnOutageAndClientsBeginNone(t *testing.T) {
 }
 
 func TestSlowStartOfAFurtherClientDecidesNothing(t *testing.T) {
-	h := everyTenMs(t, func(at time.Duration) scripted {
-		switch {
-		case at == 2*second:
-			return scripted{f: "write", took: 2 * second, err: "timeout"}
-		case at == 2400*ms:
-			return scripted{f: "write", took: 1500 * ms, ext: map[string]json.RawMessage{outage.StartField: histories.Encode(1500 * ms)}}
-		case 2*second < at && at < 4*second:
-			return scripted{}
-		}
-		return scripted{f: "write"}
-	})
-	for limit, want := range map[time.Duration]checker.Verdict{300 * ms: checker.Invalid, second: checker.Unknown, 2 * second: checker.Valid} {
-		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
-			t.Errorf("limit %v: got %v, want %v", limit, r.Verdict, want)
+	for _, first := range []string{"write", "read"} {
+		h := everyTenMs(t, func(at time.Duration) scripted {
+			switch {
+			case at == 2*second:
+				return scripted{f: "write", took: 2 * second, err: "timeout"}
+			case at == 2400*ms:
+				return scripted{f: first, took: 1500 * ms, ext: map[string]json.RawMessage{outage.StartField: histories.Encode(1500 * ms)}}
+			case 2*second < at && at <= 3900*ms:
+				return scripted{}
+			}
+			return scripted{f: "write"}
+		})
+		for limit, want := range map[time.Duration]checker.Verdict{300 * ms: checker.Invalid, second: checker.Unknown, 2 * second: checker.Valid} {
+			if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
+				t.Errorf("it begins with a %s, limit %v: got %v, want %v", first, limit, r.Verdict, want)
+			}
 		}
 	}
 }

@@ -161,6 +161,7 @@ func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
 	requests := slices.Collect(o.requests(h))
 	usual, groundless := usualService(requests), refusal.Groundless(h)
 	reads, writes, both := meter{requests: "reads", shortest: shortest}, meter{requests: "writes", shortest: shortest}, meter{shortest: shortest}
+	var started request // the latest success that had to wait for its client
 	for i := range requests {
 		r, m := &requests[i], &reads
 		if r.write {
@@ -168,6 +169,11 @@ func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
 		}
 		if r.outcome == refused && groundless[r.end] {
 			r.outcome = failed
+		}
+		if r.outcome == succeeded && r.starting > 0 {
+			started = *r
+		} else if started.starting > 0 && r.began >= started.ended && r.ended < started.ended.Add(Shortest) { // that client may have sent r too
+			r.starting = started.starting
 		}
 		took := (r.ended - r.began).Duration()
 		r.slow = r.outcome == succeeded && took >= shortest/2 && took >= slowFactor*usual.latency[r.f].median()
