@@ -79,11 +79,12 @@ func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awa
 }
 
 // confirm returns a round that repeats the reads, all of which were complete, or nil if they have been so for long enough.
+// It confirms neither reads that are only compared, nor those that only precede watches.
 func (r rereads) confirm(p Params, a awaited, past rounds.Past, reads []gen.Op) (gen.Generator, awaited) {
 	if a.complete++; a.complete == 1 {
 		a.completed = past.Now
 	}
-	if r.compares || reads == nil || a.complete == completeRounds || past.Now >= a.completed.Add(min(completeMax, p.CatchUpLimit/10)) {
+	if r.compares || r.revisions || reads == nil || a.complete == completeRounds || past.Now >= a.completed.Add(min(completeMax, p.CatchUpLimit/10)) {
 		return nil, a
 	}
 	a.turn++
