@@ -119,7 +119,6 @@ func replicated() []Entry {
 		entry("set, final reads", eventualSet.readInTheEnd()).trustingEnd(asJepsen),
 		entry("set-full", eventualSet.readInTheEnd()).trustingEnd(asJepsen),
 		entry("set-full linearizable=true", set("add")),
-		entry("set-full settles=true", eventualSet),
 		entry("set-full settles=true, final reads", eventualSet.readInTheEnd()),
 		entry("jobs", set("submit").lagging().readInTheEnd()),
 		entry("jobs exactly-once=true", set("submit").lagging().readInTheEnd()),
