@@ -53,6 +53,8 @@ func huntConclusion(r hunts.Result, ofRun layout.Conclusion) layout.Conclusion {
 		c.Sentence, c.Next = cmp.Or(g.Sentence, fmt.Sprintf("Seed %d has shown %s", g.Seed, g.Anomaly)), g.Repeat
 	case r.Verdict == checker.Invalid:
 		c.Sentence = brokenGuarantee
+	case r.Shortfall != nil:
+		c.Sentence = "Too little was tested: " + r.Shortfall.String()
 	case r.Verdict == checker.Vacuous && !r.MostlyVacuous() && len(r.VacuousFaults) > 0:
 		f := r.VacuousFaults[0]
 		c.Sentence, c.Next = fmt.Sprintf("Too little happened in all %d seeds with %s faults, and the run of one shows what to change", f.Seeds, f.Kind), f.Example.Repeat

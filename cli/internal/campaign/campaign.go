@@ -145,5 +145,8 @@ func (c *Campaign) End(t *hunt.Tally) (hunts.Result, error) {
 	if !c.given.Given("compose") || c.given.Given("nemesis") { // no file could take a declaration, or it would add no kind of fault
 		coverage.Declare = nil
 	}
+	if c.given.Given("nemesis") || c.given.Given("sequence") || c.given.Given("aim") { // the user has chosen what to test
+		coverage.Shortfall = nil
+	}
 	return c.recorder.End(t, coverage)
 }

@@ -271,6 +271,8 @@ func whyUnproven(r hunts.Result) string {
 		return strings.Join(r.Problems, "; ")
 	case r.State == store.Interrupted:
 		return fmt.Sprintf("interrupted after %s, %d of them valid", plural.Count(r.Seeds, "seed"), r.Valid)
+	case r.Shortfall != nil:
+		return r.Shortfall.String()
 	case len(reasons) > 0:
 		return reasons[0].String()
 	case r.Stalled != "":

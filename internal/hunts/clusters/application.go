@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -62,11 +63,15 @@ func isPlainApplication(t targets.Target, given store.Manifest) bool {
 // merely relies on another service keeps its own leads first. A plain application has no use for the leads
 // about leaders and laggards.
 // With a workload that tests applications, the leads for applications always come first.
+// A database begins with its likeliest losses, unless the hunt tests an upgrade.
 // A system needs a quorum if any of the hunt's workloads does.
 func (p *Plan) candidateLeads() []lead {
 	general := slices.Clone(allLeads)
 	if !hasWorkload(p.target, p.given, func(w workload.Traits) bool { return !w.NeedsNoQuorum() }) {
 		general = slices.Insert(general, 0, overlappingOutages)
+	}
+	if _, isDatabase := p.database(); isDatabase && !slices.ContainsFunc(p.given.Nemesis, faultkind.HasSteps) {
+		general = slices.Concat(likeliestLosses, general)
 	}
 	if !BreaksConnections(p.target, p.given) {
 		return general

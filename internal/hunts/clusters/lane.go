@@ -21,6 +21,10 @@ type lane struct {
 
 	tries, running int
 	hadChance      bool // one of its runs has exposed its defect, or has had its sequence
+
+	// These are set only if the lead is first.
+	judged int  // runs that have reached their end
+	tested bool // one of them has had its fault, and a verdict
 }
 
 // A candidate is a seed that has not run yet.

@@ -17,7 +17,7 @@ import (
 
 // A lead is the aim of a seed: a sequence of faults, a common defect with the faults that give it a chance to show, or a survey.
 type lead struct {
-	sequence string // if it is set, only points and the preferences below apply
+	sequence string // if it is set, only defect, points and the preferences below apply
 	survey   bool   // see Plan.surveys
 
 	defect workload.Defect
@@ -31,6 +31,7 @@ type lead struct {
 	narrow workload.Defect
 
 	// These preferences apply to real systems.
+	first       bool // its first run precedes all others, and has the workload that reveals each lost write
 	weight      int  // seeds in each cycle; 0 stands for 1
 	nodes       int  // least number of nodes, if the system can have that many
 	local       bool // the defect lies in the storage of one node. Replicas would hide it, so most runs have a single node

@@ -21,7 +21,7 @@ import (
 // A Queue hands out each seed of a share once. It chooses only their order, and never changes the run of a
 // seed. So that run can be repeated from its seed, and shards can be merged.
 //
-// Every second seed is a survey, as long as some fault has not run at some role. The other seeds give each
+// The likeliest losses of a database come first. Then every second seed is a survey, as long as some fault has not run at some role. The other seeds give each
 // lead one run, and then its share of the runs. A lead loses some of that share if its runs tend to show a
 // defect that the hunt knows already. Among the seeds of a lead, a Queue prefers untried pairs of a fault and a situation,
 // and settings that give the lead the snapshots that it needs. A sign of a missing checksum gives priority to the lead for that defect.
@@ -93,7 +93,9 @@ func (q *Queue) Next() uint64 {
 		}
 	}
 	l := q.dueSurvey(surveys)
-	switch {
+	switch loss := q.dueLoss(others); {
+	case loss != nil:
+		l = loss
 	case len(others) == 0 && l == nil:
 		l = q.due(surveys)
 	case len(others) > 0 && (l == nil || q.begun%2 == 1):
@@ -245,6 +247,7 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 	q.toleratedFlip = q.toleratedFlip || corruption.Read(o.History).ToleratedFlip()
 
 	q.failsOver = q.failsOver || showsFailover(o, c.Nodes, c.Roles)
+	q.noteLoss(q.laneOf(s.Seed), s, o, len(f.faults) > 0)
 	mayDepose := slices.ContainsFunc(f.faults, func(kind feature) bool { return faultkind.Of(kind.value).Disables() })
 	_, endedEarly := loadend.Of(o.History)
 	ranInFull := s.Error == "" && !endedEarly
@@ -259,7 +262,7 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 func (q *Queue) Coverage() (c hunts.Coverage) {
 	c.Reached.Add(q.reached)
 	c.VariantsLacking, c.NeverRan = slices.Clone(q.variantsLacking), slices.Clone(q.untried)
-	c.Declare = q.plan.bestDeclaration(q.waitsInVain)
+	c.Declare, c.Shortfall = q.plan.bestDeclaration(q.waitsInVain), q.shortfall()
 	for _, l := range q.plan.leads {
 		for _, d := range l.defects() {
 			list := &c.Lacked

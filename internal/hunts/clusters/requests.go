@@ -25,7 +25,7 @@ func (p *Plan) workload(m store.Manifest, l lead, r *rand.Rand) string {
 	drawn, other := p.target.WorkloadOf(p.givenWorkloadOf(m.Seed, r), m.Bug), pick(r, p.weightedWorkloads()...)
 	takesOther := r.IntN(2) == 0 || p.real
 	if _, builtin := p.database(); builtin { // its default reveals each lost write, whereas the models that servers promise may permit one
-		takesOther = r.IntN(2) == 0 && !(l.loses && realsystem.TakesIsolationModel(p.workloadNamed(other)))
+		takesOther = r.IntN(2) == 0 && !l.first && !(l.loses && realsystem.TakesIsolationModel(p.workloadNamed(other)))
 	}
 	if takesOther && p.mayDraw(other, m) {
 		return other

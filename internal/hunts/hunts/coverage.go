@@ -1,8 +1,10 @@
 package hunts
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/reach"
@@ -23,12 +25,35 @@ type Coverage struct {
 	VariantsLacking []string `json:"variants-lacking,omitempty"` // variants that the client could add
 	// Declare is the missing declaration that would let the hunt reach most. A result has it only if there is no new find.
 	Declare *Declaration `json:"declare,omitempty"`
+	// Shortfall makes a valid hunt vacuous. A result has it only in that case.
+	Shortfall *Shortfall `json:"shortfall,omitempty"`
 
 	// Stalled is the reason to doubt that the system of a soak kept serving, or "".
 	Stalled string `json:"stalled,omitempty"`
 	// StalledRun is the directory of the round that Stalled names, and StalledRepeat the command that repeats it.
 	StalledRun    string `json:"stalled-run,omitempty"`
 	StalledRepeat string `json:"stalled-repeat,omitempty"`
+}
+
+// A Shortfall has the likeliest losses of a database that a hunt has not tested before its end.
+type Shortfall struct {
+	Untested []string      `json:"untested"` // names of defects
+	Needs    time.Duration `json:"needs"`    // the time that suffices for a hunt to test them all, in ns
+	Seeds    int           `json:"seeds"`    // the number of consecutive seeds that suffices
+}
+
+// String returns the reason for the verdict, with the remedy.
+func (s Shortfall) String() string {
+	return fmt.Sprintf("the hunt ended before it could test for %s. It needs up to %[2]d minutes: pass --for %[2]dm, and %[3]d or more --seeds",
+		plural.List(workload.Shown(s.Untested), "and"), int(s.Needs.Minutes()), s.Seeds)
+}
+
+// common returns what both shards have left untested, or nil. Either may be nil.
+func (s *Shortfall) common(other *Shortfall) *Shortfall {
+	if s == nil || other == nil || len(common(s.Untested, other.Untested)) == 0 {
+		return nil
+	}
+	return &Shortfall{common(s.Untested, other.Untested), s.Needs, s.Seeds}
 }
 
 // A Fault is a kind of fault, at any node or at those of one role.
@@ -48,7 +73,9 @@ type Declaration struct {
 func (c *Coverage) add(other Coverage, first bool) {
 	if first {
 		c.Lacked, c.Overlooked, c.NeverRan, c.Declare = other.Lacked, other.Overlooked, other.NeverRan, other.Declare
+		c.Shortfall = other.Shortfall
 	}
+	c.Shortfall = c.Shortfall.common(other.Shortfall)
 	c.Overlooked = common(c.Overlooked, other.Overlooked)
 	c.Had, c.Lacked, c.NeverRan = union(c.Had, other.Had), common(c.Lacked, other.Lacked), common(c.NeverRan, other.NeverRan)
 	c.Reached.Add(other.Reached)
@@ -94,6 +121,9 @@ func (c Coverage) lines() (lines []string) {
 		}
 	}
 	reached, never := c.Reached.Phrases()
+	if c.Shortfall != nil {
+		add("vacuous", c.Shortfall.String())
+	}
 	list("defects tested for (whether found or not)", c.Had)
 	list("defects not tested for", slices.DeleteFunc(slices.Clone(c.Lacked), func(name string) bool { return slices.Contains(c.Overlooked, name) }))
 	list("defects not tested for, since only another --workload or --model would notice them", c.Overlooked)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
@@ -361,6 +362,31 @@ func TestCommandsOfARecordAreQuoted(t *testing.T) {
 	for _, got := range []string{read.Sightings[0].Repeat, read.Tally.WhyUnknown[0].Repeat} {
 		if want := "torture run 'raft;' touch x"; got != want {
 			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestHuntIsVacuousIfEveryShardFallsShort(t *testing.T) {
+	short := func(defects ...string) Coverage {
+		return Coverage{Shortfall: &Shortfall{Untested: defects, Needs: 4 * time.Minute, Seeds: 61}, Declare: &Declaration{Key: "admin"}}
+	}
+	for name, c := range map[string]struct {
+		shards       []Coverage
+		seeds, whole checker.Verdict
+	}{
+		"both":           {[]Coverage{short("a", "b"), short("b")}, checker.Valid, checker.Vacuous},
+		"each one other": {[]Coverage{short("a"), short("b")}, checker.Valid, checker.Valid},
+		"only the first": {[]Coverage{short("a"), {}}, checker.Valid, checker.Valid},
+		"a find":         {[]Coverage{short("a")}, checker.Invalid, checker.Invalid},
+	} {
+		r := Result{Tally: &hunt.Tally{Verdict: c.seeds, Seeds: 2, Valid: 2}}
+		for i, shard := range c.shards {
+			r.Coverage.add(shard, i == 0)
+		}
+		r.conclude()
+		advises := strings.Contains(r.String(), "could test for b. It needs up to 4 minutes: pass --for 4m, and 61 or more --seeds") && r.Declare == nil
+		if r.Verdict != c.whole || advises != (c.whole == checker.Vacuous) {
+			t.Errorf("%s: %v:\n%s", name, r.Verdict, r)
 		}
 	}
 }

@@ -68,7 +68,13 @@ func (r *Result) conclude() {
 	if r.Stalled != "" && r.Verdict != checker.Invalid {
 		r.Verdict = checker.Unknown
 	}
-	if r.Verdict == checker.Invalid || r.Valid+r.Known == 0 {
+	if r.Shortfall != nil && r.Verdict == checker.Valid {
+		r.Verdict = checker.Vacuous
+	}
+	if r.Verdict != checker.Vacuous {
+		r.Shortfall = nil
+	}
+	if r.Verdict == checker.Invalid || r.Valid+r.Known == 0 || r.Shortfall != nil {
 		r.Declare = nil
 	}
 	r.Warning = warning(r.Tally)

@@ -85,7 +85,7 @@ var witnesses = map[Defect][]witness{
 	},
 	NoSync:           {{"set", "add:n1:x +power-all read:n1:x"}},
 	LateSync:         {{"set", "add:n1:x +power-all:at-sync read:n1:x"}},
-	LossyFailover:    {{"set", "n1=leader add:n1:x +kill n2=leader read:n2:x"}},
+	LossyFailover:    {{"set", "n1=leader add:n1:x +kill n2=leader read:n2:x"}, {"set", "n1=leader add:n1:x +cut n2=leader read:n2:x"}},
 	PausedAnswers:    {{"set", "n1=leader +pause add:n2:x -pause read:n1:x"}, {"set", "+pause add:n2:x &read:n1:x -pause"}},
 	BadShutdown:      {{"bank", "transfer:n1:x +stop-all -stop-all"}},
 	TornFiles:        {{"set", "add:n1:x +kill:at-write -kill"}},

@@ -77,18 +77,19 @@ func (e *evidence) lossOfAll(faults []fault, advice string) (bool, string) {
 	})
 }
 
-// lossyFailover needs an outage of the only leader, after which the next recorded leader is a survivor.
+// lossyFailover needs a crash or an isolation of the only leader, after which the next recorded leader is a survivor.
 func (e *evidence) lossyFailover() (bool, string) {
 	if len(e.Nodes) < 2 || e.Leader == "" {
 		return false, ""
 	}
-	failedOver := func(f fault) bool {
-		hitLeader := slices.ContainsFunc(f.spec.Targets, func(node string) bool { return e.inCharge(node, f.Inject) })
+	failedOver := func(f fault, away ...string) bool {
+		hitLeader := slices.ContainsFunc(away, func(node string) bool { return e.inCharge(node, f.Inject) })
 		next := slices.IndexFunc(e.reigns, func(r timeline.Reign) bool { return r.From > f.Inject })
-		return hitLeader && next >= 0 && !slices.Contains(f.spec.Targets, e.reigns[next].Node) && e.recentReadBack(f)
+		return hitLeader && next >= 0 && !slices.Contains(away, e.reigns[next].Node) && e.recentReadBack(f)
 	}
 	return e.bySymptom(lostWrites, "--nemesis kill --aim leader --interval 10s", func() bool {
-		return slices.ContainsFunc(e.verifiedIf(faultkind.Restarts), failedOver)
+		return slices.ContainsFunc(e.verifiedIf(faultkind.Restarts), func(f fault) bool { return failedOver(f, f.spec.Targets...) }) ||
+			slices.ContainsFunc(e.cuts(), func(c cut) bool { return failedOver(c.partition, c.node) })
 	})
 }
 

@@ -1,0 +1,81 @@
+package clusters
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/workloads/workload"
+	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/system"
+)
+
+// planOfDatabase returns the plan for a database with that many servers, and a built-in client.
+func planOfDatabase(t *testing.T, servers int) *Plan {
+	s := system.System{Name: "db", Database: "postgres://app@/app"}
+	for i := range servers {
+		n := system.Node{Name: fmt.Sprint("n", i+1), Role: "db", Image: system.Image{Ref: "db"}, Port: 5432, Data: []string{"/data"}}
+		if servers > 1 {
+			n.Leader = &system.Probe{Port: 8008, Path: "/primary"}
+		}
+		s.Nodes = append(s.Nodes, n)
+	}
+	given := store.Manifest{System: true}
+	if servers == 1 {
+		given.Budget, given.Nemesis = atAll, []string{"kill", "power", "stop"}
+	}
+	p, _ := planOfSystem(t, given, s, Variables{})
+	return p
+}
+
+func TestDatabaseBeginsWithItsLikeliestLosses(t *testing.T) {
+	for servers, want := range map[int][]string{
+		1: {" [power]"},
+		3: {"failover [partition]", " [power]"},
+	} {
+		p := planOfDatabase(t, servers)
+		for _, first := range []uint64{0, 7, 1000, 123456789} {
+			q := NewQueue(p, shareFrom(first))
+			for i, wanted := range want {
+				short := q.Coverage().Shortfall
+				if short == nil || len(short.Untested) != len(want)-i {
+					t.Fatalf("%d servers, after %d runs: the shortfall is %v", servers, i, short)
+				}
+				m := model{}.hunt(t, q, 1)[0]
+				got := fmt.Sprint(m.Sequence, " ", m.Nemesis)
+				if got != wanted || m.Workload != p.target.WorkloadOf("", "") {
+					t.Errorf("%d servers, from seed %d: run %d is %q with %s, want %q with the default workload", servers, first, i+1, got, m.Workload, wanted)
+				}
+			}
+			if short := q.Coverage().Shortfall; short != nil {
+				t.Errorf("%d servers, in the end: %v", servers, short)
+			}
+		}
+	}
+}
+
+func TestWhichFailoversCountAsTested(t *testing.T) {
+	for name, c := range map[string]struct {
+		verdict  checker.Verdict
+		state    store.State
+		verified bool
+		tested   bool
+	}{
+		"no replica takes over": {checker.Vacuous, store.Complete, true, true},
+		"no cut is seen":        {checker.Vacuous, store.Complete, false, false},
+		"overload":              {checker.Unknown, store.Complete, true, false},
+		"the hunt's time ends":  {checker.Vacuous, store.Interrupted, true, false},
+	} {
+		q := NewQueue(planOfDatabase(t, 3), shareFrom(0))
+		m := q.Manifest(q.Next())
+		q.Done(hunt.Seed{Seed: m.Seed, Verdict: c.verdict}, &conduct.Outcome{Manifest: m, State: c.state, History: historyOf(t, injection("partition", "n1", c.verified))})
+		coverage, defect := q.Coverage(), workload.LossyFailover.Name()
+		again := q.Manifest(q.Next()).Sequence == "failover"
+		if slices.Contains(coverage.Had, defect) != c.tested || slices.Contains(coverage.Shortfall.Untested, defect) == c.tested || again == c.tested {
+			t.Errorf("%s: tested are %q, the shortfall is %v, and another failover follows: %v", name, coverage.Had, coverage.Shortfall, again)
+		}
+	}
+}
