@@ -58,7 +58,11 @@ func (q *Queue) shortfall() *hunts.Shortfall {
 	for _, l := range q.lanes {
 		if l.lead.first {
 			m := q.plan.follow(l.lead, 0)
-			short.Needs += max(m.TimeLimit, m.TimeLimitMax)
+			runs := 1
+			if q.owes(l) {
+				runs += l.judged // these have not tested it
+			}
+			short.Needs += time.Duration(runs) * max(m.TimeLimit, m.TimeLimitMax)
 		}
 		if q.owes(l) {
 			short.Untested = append(short.Untested, l.lead.defect.Name())

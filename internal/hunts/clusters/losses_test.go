@@ -70,12 +70,16 @@ func TestWhichFailoversCountAsTested(t *testing.T) {
 		"the hunt's time ends":  {checker.Vacuous, store.Interrupted, true, false},
 	} {
 		q := NewQueue(planOfDatabase(t, 3), shareFrom(0))
-		m := q.Manifest(q.Next())
+		m, needed := q.Manifest(q.Next()), q.Coverage().Shortfall.Needs
 		q.Done(hunt.Seed{Seed: m.Seed, Verdict: c.verdict}, &conduct.Outcome{Manifest: m, State: c.state, History: historyOf(t, injection("partition", "n1", c.verified))})
 		coverage, defect := q.Coverage(), workload.LossyFailover.Name()
 		again := q.Manifest(q.Next()).Sequence == "failover"
 		if slices.Contains(coverage.Had, defect) != c.tested || slices.Contains(coverage.Shortfall.Untested, defect) == c.tested || again == c.tested {
 			t.Errorf("%s: tested are %q, the shortfall is %v, and another failover follows: %v", name, coverage.Had, coverage.Shortfall, again)
+		}
+		inVain := !c.tested && c.state == store.Complete
+		if (coverage.Shortfall.Needs > needed) != inVain {
+			t.Errorf("%s: the hunt needs %v, and needed %v before the run", name, coverage.Shortfall.Needs, needed)
 		}
 	}
 }

@@ -44,7 +44,7 @@ type Shortfall struct {
 
 // String returns the reason for the verdict, with the remedy.
 func (s Shortfall) String() string {
-	return fmt.Sprintf("the hunt ended before it could test for %s. It needs up to %[2]d minutes: pass --for %[2]dm, and %[3]d or more --seeds",
+	return fmt.Sprintf("the hunt ended before it could test for %s. It needs about %[2]d minutes: pass --for %[2]dm, and %[3]d or more --seeds",
 		plural.List(workload.Shown(s.Untested), "and"), int(s.Needs.Minutes()), s.Seeds)
 }
 

@@ -384,7 +384,7 @@ func TestHuntIsVacuousIfEveryShardFallsShort(t *testing.T) {
 			r.Coverage.add(shard, i == 0)
 		}
 		r.conclude()
-		advises := strings.Contains(r.String(), "could test for b. It needs up to 4 minutes: pass --for 4m, and 61 or more --seeds") && r.Declare == nil
+		advises := strings.Contains(r.String(), "could test for b. It needs about 4 minutes: pass --for 4m, and 61 or more --seeds") && r.Declare == nil
 		if r.Verdict != c.whole || advises != (c.whole == checker.Vacuous) {
 			t.Errorf("%s: %v:\n%s", name, r.Verdict, r)
 		}
