@@ -33,7 +33,7 @@ run: build ## build, and test raft: in containers if a Docker Engine answers, el
 	./torture run raft
 
 test: ## test all packages, without containers, long searches and most runs in real time
-	go $(TEST) $(if $(LONG),,-short) $(PACKAGES)
+	go $(TEST) $(if $(LONG),-timeout 20m,-short) $(PACKAGES)
 	go -C examples $(TEST) $(if $(LONG),,-short) ./...
 
 test-long: LONG = 1
