@@ -80,6 +80,13 @@ func TestDrillHealsAfterACrash(t *testing.T) {
 			t.Cleanup(func() { _ = cmd.Process.Kill() })
 			clitest.Eventually(t, "the fault has begun", func() bool { return f.String() != "" })
 			shell, _ := strconv.Atoi(strings.TrimSpace(clitest.Read(t, string(f)+".pid")))
+			for pid := shell; pid != cmd.Process.Pid; pid = ancestor(t, pid, 1) {
+				cmdline := "/proc/" + strconv.Itoa(pid) + "/cmdline"
+				defer clitest.Eventually(t, "no survivor writes to the store any more", func() bool {
+					words, _ := os.ReadFile(cmdline) // a process that has ended has none
+					return len(words) == 0
+				})
+			}
 			var pids []int
 			for _, victim := range c.victims {
 				if victim == wholeGroup {
