@@ -88,8 +88,9 @@ func (r rereads) confirm(p Params, a awaited, past rounds.Past, reads []gen.Op) 
 		return nil, a
 	}
 	a.turn++
-	if r.converges && a.complete%reconnectEvery == 0 { // other models may promise something for each connection
-		for i := range reads {
+	for i := range reads {
+		reads[i] = catchup.With(reads[i], catchup.Confirms, true)
+		if r.converges && a.complete%reconnectEvery == 0 { // other models may promise something for each connection
 			reads[i] = catchup.With(reads[i], catchup.Reconnect, true)
 		}
 	}

@@ -113,7 +113,7 @@ type stats struct {
 // operations succeeded.
 func (s *stats) read(h histories.History) {
 	for c := range h.Spans() {
-		if catchup.IsCanary(h, c.Begin) {
+		if catchup.IsCanary(h, c.Begin) || h.Ext(c.Begin, catchup.Confirms) != nil {
 			continue
 		}
 		if len(s.byF) == 0 {

@@ -34,7 +34,10 @@ func Advice(flag string) string {
 		"If the last reads failed, see their errors in the history"
 }
 
-// With returns op with a value for the field Overdue, Arriving or Reconnect.
+// Confirms is the field of a final read that only repeats a complete one. Such a read is no work of the load.
+const Confirms = "confirms"
+
+// With returns op with a value for the field Overdue, Arriving, Reconnect or Confirms.
 func With(op histories.Op, field string, value bool) histories.Op {
 	return with(op, field, strconv.AppendBool(nil, value))
 }
