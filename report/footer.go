@@ -52,6 +52,7 @@ func (t text) footer() {
 	h := t.in.History
 	c := censusOf(h)
 	fmt.Fprintln(t)
+	t.failover()
 	did := fmt.Sprintf("%s: %s ok, %s fail, %s info", plural(c.calls, "operation"),
 		number(c.outcomes[histories.OK]), number(c.outcomes[histories.Fail]), number(c.outcomes[histories.Info]))
 	if c.outcomes[histories.Info] > 0 {

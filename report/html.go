@@ -69,7 +69,8 @@ type view struct {
 	Facts           [][2]string
 	Troubles        [][2]string
 	Outages, Stages [][]string // the cells of their tables
-	Setting         string     // the few facts that stand beside the title
+	Failover        failoverBlock
+	Setting         string // the few facts that stand beside the title
 	Why             []string
 	Explanation     []story.Sentence
 	RuledOut        string
@@ -189,7 +190,7 @@ func newView(in Input) view {
 		FaultKinds: faultCounts(every), Explanation: explainRun(in), RuledOut: ruledOut(in.Result),
 		Ops: h.Len(), Calls: len(cs), Logs: readLogs(in.Dir, secrets), Parts: parts(in.Result), Why: services.AnnotateAll(otherReasons(in.Result)), Unproven: unproven(in.Result),
 		Policy: policy, CSS: template.CSS(styles), JS: template.JS(script), Setting: in.setting(), Troubles: in.troubles(), HasNemesis: censusOf(h).nemesis,
-		Outages: outageRows(in), Stages: stageRows(in.Result),
+		Outages: outageRows(in), Stages: stageRows(in.Result), Failover: failoverOf(in),
 	}
 	for _, model := range models(in.History) {
 		v.Facts = append(v.Facts, [2]string{"fault model", model})

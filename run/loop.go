@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/misconduct"
 	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/judge/failover"
 	"github.com/torture-harness/torture/internal/workloads/canary"
 	"github.com/torture-harness/torture/internal/workloads/relief"
 )
@@ -37,6 +38,8 @@ type Plan struct {
 	load *loadSwitch
 	// replicas decides when the probed replicas have caught up; nil: no node is probed.
 	replicas *replica.Account
+	// servers decides when the replicas of a database have caught up; nil: the run has no surveys.
+	servers *failover.Account
 	// relief frees the threads whose requests hang; nil: each waits for its request.
 	relief *relief.Watch
 }

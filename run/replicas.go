@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/judge/failover"
 )
 
 // probedReplicas returns the nodes that declare the probe system.Replica.
@@ -33,9 +34,29 @@ func (tr *Trial) replicaAccount() *replica.Account {
 	return replica.NewAccount(nodes, tr.extendedPatience())
 }
 
-// replicaCheckers returns the checker of the probed nodes, if there are any. Failed probes have records
+// surveys reports whether the trial's replicas are judged by surveys. A declared probe takes their place.
+func (tr *Trial) surveys() bool {
+	return tr.System != nil && (tr.System.Database != "" || tr.drills()) && tr.probedReplicas() == nil
+}
+
+func (tr *Trial) failoverOptions() failover.Options {
+	return failover.Options{Patience: tr.extendedPatience(), External: tr.Place.External}
+}
+
+// serverAccount returns an empty account of the surveyed servers, or nil if there are none.
+func (tr *Trial) serverAccount() *failover.Account {
+	if !tr.surveys() {
+		return nil
+	}
+	return failover.NewAccount(tr.failoverOptions())
+}
+
+// replicaCheckers returns the checker of the surveyed or probed nodes, if there are any. Failed probes have records
 // too, so a complete history without any is of a world that cannot probe.
 func (tr *Trial) replicaCheckers() []checker.Checker {
+	if tr.surveys() {
+		return []checker.Checker{failover.Checker(tr.failoverOptions())}
+	}
 	nodes := tr.probedReplicas()
 	if nodes == nil {
 		return nil
@@ -52,6 +73,9 @@ func (tr *Trial) replicaCheckers() []checker.Checker {
 
 // noteForReplicas adds op to the account of the replicas, if the run has one.
 func (l *loop) noteForReplicas(op histories.Op) {
+	if l.servers != nil {
+		l.servers.Add(op)
+	}
 	if l.replicas == nil || op.Process.Client() {
 		return
 	}
@@ -63,12 +87,11 @@ func (l *loop) noteForReplicas(op histories.Op) {
 // or have had their time.
 func (l *loop) awaitReplicas(ctx context.Context) error {
 	sampler, samples := l.world.(replica.Sampler)
-	if l.replicas == nil || l.over || !samples || !sampler.BeginFinalSamples() {
+	if l.replicas == nil && l.servers.Done() || l.over || !samples || !sampler.BeginFinalSamples() {
 		return nil
 	}
-	impaired := func(p histories.Player) bool { return p.Failed || p.Damaged }
 	limit := l.world.Now().Add(l.grace)
-	for !l.replicas.Done(slices.ContainsFunc(l.world.Roles(), impaired)) {
+	for !l.replicasDone() {
 		if l.world.Now() >= limit {
 			return errors.New("the run has not ended: a probe of a replica does not return")
 		}
@@ -78,4 +101,13 @@ func (l *loop) awaitReplicas(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// replicasDone reports whether the run needs no further final sample or survey. A hunt that has its find waits for no survey.
+func (l *loop) replicasDone() bool {
+	impaired := slices.ContainsFunc(l.world.Roles(), func(p histories.Player) bool { return p.Failed || p.Damaged })
+	if l.replicas != nil {
+		return l.replicas.Done(impaired)
+	}
+	return impaired || l.load.ended() || l.servers.Done()
 }

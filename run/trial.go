@@ -239,7 +239,7 @@ func defaults[T comparable](field *T, value T) {
 // Plan returns the input of Loop for a world whose clock shows start. It serves one run.
 func (tr *Trial) Plan(start histories.Time) Plan {
 	m := tr.Manifest
-	p := Plan{Seed: m.Seed, Clients: m.Clients, replicas: tr.replicaAccount()}
+	p := Plan{Seed: m.Seed, Clients: m.Clients, replicas: tr.replicaAccount(), servers: tr.serverAccount()}
 	if tr.Target.Route != nil {
 		p.Route = tr.Target.Route(tr.params)
 	}

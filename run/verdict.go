@@ -23,6 +23,9 @@ func (tr *Trial) judge(c checker.Checker, withHealth bool) verdict.Judge {
 		RoundTrips:  (2 * tr.roundTrip()).Round(time.Millisecond), NodeTimeout: m.Timeout,
 		FinalTimeout: tr.finalPatience(), Outlast: max(silentMin, 2*m.Recovery), Requests: tr.requestOptions(),
 	}}
+	if tr.System != nil {
+		j.Servers = tr.failoverOptions()
+	}
 	if withHealth && tr.System != nil {
 		j.Share = recovery.Service(tr.recoveryOptions())
 	}

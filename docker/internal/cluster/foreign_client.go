@@ -36,7 +36,15 @@ func (cl *Cluster) StartClients(ctx context.Context) error {
 			return err
 		}
 	}
-	return cl.clients.Start(ctx)
+	err := cl.clients.Start(ctx)
+	if err != nil {
+		return err
+	}
+	cl.surveyor = cl.clients.Surveyor(cl.Now, func(op histories.Op) { cl.Out.Put(op, 0) })
+	if cl.surveyor != nil {
+		cl.Working.Go(func() { cl.surveyor.Run(cl.Ctx) })
+	}
+	return nil
 }
 
 // ClientSupports returns the variants that the client has declared during StartClients.

@@ -44,9 +44,10 @@ func (m *ForeignNode) watchReplica() {
 	}
 }
 
-// BeginFinalSamples records final samples of each node with the probe Replica, until the run ends.
+// BeginFinalSamples records final samples of each node with the probe Replica, and final surveys of a database, until the run ends.
 func (cl *Cluster) BeginFinalSamples() {
 	cl.finalSamples.Store(true)
+	cl.surveyor.BeginFinal()
 	for _, m := range cl.Foreigners() {
 		if m.Node.Replica == nil {
 			continue

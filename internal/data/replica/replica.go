@@ -3,6 +3,8 @@
 // A world records each answer as a [Sample]. After the clients' last request, the run's loop asks for
 // final samples until an [Account] shows that the replicas have caught up. The checker replicas builds
 // the same account from the history.
+//
+// A built-in client needs no probe. Its world records a [Survey] of all servers instead.
 package replica
 
 import "github.com/torture-harness/torture/histories"
@@ -29,7 +31,7 @@ type State struct {
 // A Sampler is a world that takes samples throughout a run.
 type Sampler interface {
 	// BeginFinalSamples makes the world record final samples of every probed node until it is closed,
-	// including those that fail. It reports whether the world can do so.
+	// including those that fail. Its surveys become final too. It reports whether the world can do so.
 	BeginFinalSamples() bool
 }
 
@@ -52,8 +54,9 @@ func Of(op histories.Op) (Sample, bool) {
 	return s, err == nil
 }
 
-// IsPeriodic reports whether op records a sample that is not final.
+// IsPeriodic reports whether op records a sample or a survey that is not final.
 func IsPeriodic(op histories.Op) bool {
-	s, ok := Of(op)
-	return ok && !s.Final
+	sample, isSample := Of(op)
+	survey, isSurvey := SurveyOf(op)
+	return isSample && !sample.Final || isSurvey && !survey.Final
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/hunts/stall"
 	"github.com/torture-harness/torture/internal/hunts/steer"
+	"github.com/torture-harness/torture/internal/judge/failover"
 	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/runs/hunted"
 	"github.com/torture-harness/torture/internal/worlds/database"
@@ -45,7 +46,8 @@ type Soak struct {
 	passed   bool      // some round was valid, or had only known finds
 	stalled  hunt.Seed // the first round in which the system stood still; its Why is "" if there is none
 
-	halted string // why no further drill may begin, or ""; drills have only one worker, so it needs no lock
+	// halted is the latest drill. Its Why says why no further one may begin, or is "". Drills have only one worker, so it needs no lock.
+	halted hunt.Seed
 }
 
 // A result is an aspect in which rounds are alike.
@@ -78,7 +80,7 @@ func (s *Soak) Equip(ctx context.Context, h *hunt.Hunt) {
 
 // Finish drops the seeds after a halt from the tally, which would blame its time limit for them.
 func (s *Soak) Finish(ctx context.Context, t *hunt.Tally, r *hunts.Recorder) {
-	if s.halted != "" && t.State != store.Interrupted {
+	if s.halted.Why != "" && t.State != store.Interrupted {
 		t.Asked = t.Seeds
 	}
 	s.Pool.Finish(ctx, t, r)
@@ -97,12 +99,12 @@ func (*soaker) Close() {}
 // Simulate performs the requested round as soon as it is due. It returns steer.ErrOver if that is too late,
 // or if a drill may have left the system harmed.
 func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error) {
-	if why := w.soak.halted; why != "" {
-		w.soak.say("the hunt performs no further drill, since " + why)
-		return hunt.Seed{}, steer.ErrOver
-	}
 	wait := max(0, time.Until(w.began.Add(w.spacing)))
 	if limited := !w.until.IsZero() && !w.began.IsZero(); limited && time.Until(w.until) <= wait {
+		return hunt.Seed{}, steer.ErrOver
+	}
+	if w.soak.halted.Why != "" {
+		w.soak.halt()
 		return hunt.Seed{}, steer.ErrOver
 	}
 	select {
@@ -116,9 +118,19 @@ func (w *soaker) Simulate(ctx context.Context, r hunt.Request) (hunt.Seed, error
 	w.soak.compare(res)
 	w.soak.adviseRemoval(res)
 	if r.Manifest.Drill != nil {
-		w.soak.halted = w.soak.harmAfter(res)
+		w.soak.halted = hunt.Seed{Seed: res.Seed, Verdict: res.Verdict, Why: w.soak.harmAfter(res)}
 	}
 	return w.soak.thin(res), err
+}
+
+// halt tells the user why a due drill does not begin. After a valid drill, the soak counts as stalled, since it has tested less than it was to.
+func (s *Soak) halt() {
+	s.say("the hunt performs no further drill, since " + s.halted.Why)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.halted.Verdict == checker.Valid {
+		s.stalled = hunt.Seed{Why: fmt.Sprintf("no drill followed seed %d, since %s", s.halted.Seed, s.halted.Why)}
+	}
 }
 
 // adviseRemoval tells the user of the data that a round has left in a database. Only a valid round removes its own.
@@ -140,7 +152,7 @@ func (s *Soak) adviseRemoval(res hunt.Seed) {
 	}
 }
 
-// harmAfter returns why the drill res may have left the system harmed, or "" if the system has passed the test of recovery.
+// harmAfter returns why the drill res may have left the system harmed, or "" if the system has passed the test of recovery with all its replicas.
 func (s *Soak) harmAfter(res hunt.Seed) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,6 +164,12 @@ func (s *Soak) harmAfter(res hunt.Seed) string {
 		return fmt.Sprintf("seed %d has failed", res.Seed)
 	case !slices.ContainsFunc(o.Result.Parts, recovered):
 		return fmt.Sprintf("the system was not seen to serve again in seed %d", res.Seed)
+	}
+	summary, _ := failover.SummaryIn(s.outcomes[res.Seed].Result.Stats)
+	for _, c := range summary.Replicas {
+		if c.Missing {
+			return c.State + ", so the system has less redundancy than before"
+		}
 	}
 	return ""
 }
@@ -182,7 +200,7 @@ func (s *Soak) compare(res hunt.Seed) {
 		why = s.rounds.Compare(loadOf(o.Manifest), o.Result)
 	}
 	if why != "" && s.stalled.Why == "" {
-		s.stalled, s.stalled.Why = res, why
+		s.stalled, s.stalled.Why = res, fmt.Sprintf("the system stood still in seed %d: %s", res.Seed, why)
 	}
 	s.baseline.Add(o.Result)
 }
@@ -202,7 +220,7 @@ func (s *Soak) Coverage() hunts.Coverage {
 	defer s.mu.Unlock()
 	c := s.Queue.Coverage()
 	if r := s.stalled; r.Why != "" {
-		c.Stalled, c.StalledRun, c.StalledRepeat = fmt.Sprintf("the system stood still in seed %d: %s", r.Seed, r.Why), r.Run, r.Repeat
+		c.Stalled, c.StalledRun, c.StalledRepeat = r.Why, r.Run, r.Repeat
 	}
 	return c
 }

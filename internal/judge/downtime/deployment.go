@@ -60,7 +60,7 @@ func (s Stage) String() string {
 func StagesIn(r checker.Result) []Stage {
 	for _, part := range r.Parts {
 		if part.Checker == DeploymentDeclaration().Name {
-			stages, _ := statOf[[]Stage](part.Stats, stagesStat)
+			stages, _ := StatOf[[]Stage](part.Stats, stagesStat)
 			return stages
 		}
 	}

@@ -136,11 +136,11 @@ func Brief(d time.Duration) string { return fmt.Sprintf("%.2fs", d.Seconds()) }
 // OutagesIn returns the outages in the Stats of a result, also of one that was read from a file. measured is false if
 // the result says nothing about outages.
 func OutagesIn(stats map[string]any) (all []Outage, measured bool) {
-	return statOf[[]Outage](stats, OutagesStat)
+	return StatOf[[]Outage](stats, OutagesStat)
 }
 
-// statOf returns the figure of that name, which has the type T or was decoded from the JSON of a T.
-func statOf[T any](stats map[string]any, name string) (value T, found bool) {
+// StatOf returns the figure of that name, which has the type T or was decoded from the JSON of a T.
+func StatOf[T any](stats map[string]any, name string) (value T, found bool) {
 	if value, found = stats[name].(T); found || stats[name] == nil {
 		return value, found
 	}

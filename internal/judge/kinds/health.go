@@ -26,7 +26,7 @@ var recovery = []Kind{
 var replicas = []Kind{
 	kind("replica-divergence", "replicas must have the same state at the same position of their log").note("Only for real systems that declare the probe `replica`.").
 		with(Traits{Story: ReplicasDiffer, Contradicts: Digests}),
-	kind("replica-stuck", "once the faults and the requests are over, every replica must catch up with the others").note("Only for real systems that declare the probe `replica`.").
+	kind("replica-stuck", "once the faults and the requests are over, every replica must catch up with the others").note("Only for databases with a built-in client, and for real systems that declare the probe `replica`.").
 		with(Traits{Story: ReplicasDiffer, OutOfService: true}),
 }
 

@@ -11,12 +11,13 @@ import (
 // Calls is a run.World that passes each operation to a function, in real time. It has no nodes
 // that it could observe or disturb.
 type Calls struct {
-	ctx    context.Context
-	cancel context.CancelFunc
-	do     Perform
-	began  time.Time
-	done   chan completion
-	calls  sync.WaitGroup
+	ctx     context.Context
+	cancel  context.CancelFunc
+	do      Perform
+	began   time.Time
+	done    chan completion
+	records chan histories.Op // of the world; it has no buffer
+	calls   sync.WaitGroup
 }
 
 // Perform returns the completion of op. An error ends the run after the completion is recorded.
@@ -30,7 +31,7 @@ type completion struct {
 // NewCalls returns a world whose time begins now. At most the given number of operations may be
 // in progress at once. They get a context that ends with ctx, or in Close.
 func NewCalls(ctx context.Context, concurrent int, do Perform) *Calls {
-	w := &Calls{do: do, began: time.Now(), done: make(chan completion, concurrent)}
+	w := &Calls{do: do, began: time.Now(), done: make(chan completion, concurrent), records: make(chan histories.Op)}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 	return w
 }
@@ -55,10 +56,20 @@ func (w *Calls) Invoke(op histories.Op) {
 	})
 }
 
+// record returns when Wait has returned op, or when the world is closed.
+func (w *Calls) record(op histories.Op) {
+	select {
+	case w.records <- op:
+	case <-w.ctx.Done():
+	}
+}
+
 func (w *Calls) Wait(ctx context.Context, until histories.Time) (op histories.Op, ok bool, err error) {
 	select {
 	case c := <-w.done:
 		return c.op, true, c.err
+	case op = <-w.records:
+		return op, true, nil
 	default:
 	}
 	left := (until - w.Now()).Duration()
@@ -70,6 +81,8 @@ func (w *Calls) Wait(ctx context.Context, until histories.Time) (op histories.Op
 	select {
 	case c := <-w.done:
 		return c.op, true, c.err
+	case op = <-w.records:
+		return op, true, nil
 	case <-timer.C:
 		return op, false, nil
 	case <-ctx.Done():

@@ -46,10 +46,13 @@ func (c Commands) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run
 	if s.Say(fmt.Sprintf("drill: the command of --fault will run after %v of load", drill.Calm(m))); c.Heal != "" {
 		s.Say(fmt.Sprintf("drill: the command of --heal follows %v after its end, or at once if the run is interrupted", m.Interval))
 	}
+	attendance := w.attendances(ctx)
 	d, err := newDrilled(w, c, drill.CommandLimit(m), s)
 	if err != nil {
 		return nil, errors.Join(err, w.clients.Close())
 	}
+	d.attendance = attendance
+	d.beginSurveys()
 	return d, nil
 }
 
@@ -60,6 +63,8 @@ type drilled struct {
 	limit    time.Duration // of each command
 	setting  run.Setting
 	secrets  *secret.Set
+
+	attendance map[string]*attendance // by node
 
 	mu       sync.Mutex // is held while a command runs, so that the heal never overtakes the fault
 	guardian *guardian  // nil without a heal: the fault's command then ends the fault itself, also after a crash of torture
@@ -84,7 +89,7 @@ func newDrilled(w *world, c Commands, limit time.Duration, s run.Setting) (d *dr
 // perform implements Perform. After a failed injection, the run ends with the cure, so that the history has both commands.
 func (d *drilled) perform(ctx context.Context, op histories.Op) (histories.Op, error) {
 	if op.Process.Client() { // a node that does not answer is a result of the drill, which the test of recovery judges
-		return d.clients.Invoke(ctx, op), d.failure()
+		return d.invoke(ctx, op), d.failure()
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -175,6 +180,9 @@ func (d *drilled) conclude(flag string, exit *child.Exit, err error) error {
 func (d *drilled) Wait(ctx context.Context, until histories.Time) (histories.Op, bool, error) {
 	if d.cured {
 		d.cured = false
+		for node, a := range d.attendance {
+			d.calls.Go(func() { d.watchAttendance(node, a) })
+		}
 		return histories.Op{Process: histories.World, Type: histories.Info, F: histories.HealRecord, Value: histories.Encode(struct{}{})}, true, nil
 	}
 	op, ok, err := d.Calls.Wait(ctx, until)

@@ -35,11 +35,12 @@ const (
 // world implements run.World.
 type world struct {
 	*Calls
-	tr      *run.Trial
-	players []histories.Player
-	clients *clients.Group
-	failed  atomic.Pointer[error] // the first error that ends the run
-	close   func() error
+	tr       *run.Trial
+	players  []histories.Player
+	clients  *clients.Group
+	surveyor *clients.Surveyor     // nil unless the run is a drill, or has a built-in client
+	failed   atomic.Pointer[error] // the first error that ends the run
+	close    func() error
 
 	unguard func() // nil unless inspect has set it
 
@@ -58,7 +59,22 @@ func launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.World, error
 	}
 	w.Calls = NewCalls(context.Background(), tr.Manifest.Clients, w.perform)
 	w.close = sync.OnceValue(func() error { return errors.Join(w.Calls.Close(), w.clients.Close()) })
+	if tr.System.Database != "" {
+		w.beginSurveys()
+	}
 	return w, nil
+}
+
+// beginSurveys records the state of the servers until the world is closed. Calls must be set.
+func (w *world) beginSurveys() {
+	w.surveyor = w.clients.Surveyor(w.Now, w.record)
+	w.calls.Go(func() { w.surveyor.Run(w.ctx) })
+}
+
+// BeginFinalSamples implements replica.Sampler.
+func (w *world) BeginFinalSamples() bool {
+	w.surveyor.BeginFinal()
+	return w.surveyor != nil
 }
 
 // connect returns a world whose nodes answer its clients. The caller must set Calls and close.

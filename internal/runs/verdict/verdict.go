@@ -18,6 +18,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/judge/downtime"
 	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/judge/failover"
 	"github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/targets"
 )
@@ -40,6 +41,8 @@ type Circumstances struct {
 
 	// Requests gives the errors of requests their meaning. It is zero for a file.
 	Requests downtime.Options
+	// Servers has the settings by which the surveys of a real system are read.
+	Servers failover.Options
 
 	Ongoing      bool   // the run still goes on
 	BrokenClient bool   // a defect of the client has ended the run
@@ -80,6 +83,7 @@ func (j Judge) Check(ctx context.Context, h histories.History) checker.Result {
 func Decide(r checker.Result, h histories.History, c Circumstances) checker.Result {
 	e := decide(r, h, c)
 	e.measureOutages()
+	e.tellFailover()
 	return e.r
 }
 
@@ -114,6 +118,17 @@ func (e *evidence) measureOutages() {
 		stats := map[string]any{downtime.OutagesStat: all}
 		maps.Copy(stats, e.r.Stats)
 		e.r.Stats = stats
+	}
+}
+
+// tellFailover adds the summary of a drill, or of a run in which a server was promoted, to the figures of the result.
+func (e *evidence) tellFailover() {
+	if e.Ongoing || e.File {
+		return
+	}
+	summary, ok := failover.Summarize(e.h, e.r, e.Servers)
+	if ok && (e.Manifest.Drill != nil || summary.Promotions != nil) {
+		e.r.Stats[failover.Stat] = summary // measureOutages has made a new map
 	}
 }
 

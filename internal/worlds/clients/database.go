@@ -3,11 +3,10 @@ package clients
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/system"
 )
@@ -26,30 +25,24 @@ func (g *Group) report(s database.Survey) {
 	}
 }
 
-// awaitReplicas waits until the other servers have what a built-in client has set up at the primary. A replica may count as ready
-// before it replicates. An early failover would then lose the whole table, which says nothing about the system at work.
+// awaitReplicas waits until the other servers replicate the primary at which a built-in client has set the run up. A replica
+// may count as ready before it does. An early failover would then lose all data or find no successor, which says nothing about the system at work.
 // It returns an error if a server still lacks the table and would take writes, since all of these would count as lost.
-// Of servers that torture has not started, each must get the table, since one that does not may belong to another system.
+// Of servers that torture has not started, each must replicate, since one that does not may belong to another system.
 func (g *Group) awaitReplicas(ctx context.Context, primary string) error {
 	if g.cfg.System.Database == "" {
 		return nil
 	}
 	return each(g.cfg.System.Nodes, func(n system.Node) error {
-		if isServer := !n.Internal || n.Leader != nil; !isServer || n.Name == primary {
+		if isServer := !n.Internal || n.Leader != nil; !isServer {
 			return nil
 		}
-		c, err := g.dial(ctx, n.Name)
-		if err != nil {
-			return nil // the first operation meets that error too
-		}
-		defer c.Close()
-		if follower, ok := c.(database.Follower); !ok || !g.lacksSetup(ctx, follower) {
+		seen := g.awaitReplication(ctx, n)
+		if seen.Detached == "" || seen.Delay != "" || cmp.Or(g.cfg.Failure(), ctx.Err()) != nil {
 			return nil
 		}
-		lack := fmt.Sprintf("%s still lacks the table that was created at %s %v ago", n.Name, primary, g.patience.replica)
-		limited, cancel := context.WithTimeout(ctx, g.cfg.Timeout)
-		defer cancel()
-		if leads, _ := c.Do(limited, histories.Op{F: database.Leads}); leads == true && !n.Internal && !n.ReadOnly {
+		lack := fmt.Sprintf("%s still %s %v after the set-up at %s", n.Name, seen.Detached, g.patience.replica, primary)
+		if seen.Role == replica.Primary && !n.Internal && !n.ReadOnly {
 			return fmt.Errorf("%s, and takes writes itself. The two are separate databases: let one replicate the other, or test only one", lack)
 		}
 		if n.Address != "" && !n.Internal {
@@ -60,20 +53,27 @@ func (g *Group) awaitReplicas(ctx context.Context, primary string) error {
 	})
 }
 
-// lacksSetup asks a node until it has the set-up. It reports whether the node has said to the end of the patience that it lacks it.
-func (g *Group) lacksSetup(ctx context.Context, node database.Follower) (lacks bool) {
+// awaitReplication asks a node until it replicates, or is configured to lag. It returns the last answer. Only
+// a node that torture has started gets time for its first one; the first operation at any other meets the same error.
+func (g *Group) awaitReplication(ctx context.Context, n system.Node) (last replica.Server) {
+	c, err := g.dial(ctx, n.Name)
+	if err != nil {
+		return last
+	}
+	defer c.Close()
+	describer, ok := c.(database.Describer)
 	limited, cancel := context.WithTimeout(ctx, g.patience.replica)
 	defer cancel()
-	for {
-		err := node.HasSetup(limited)
+	for ok {
+		seen, err := describer.Describe(limited, "", false)
 		if err == nil {
-			return false
+			last = seen.Server
 		}
-		if limited.Err() == nil {
-			lacks = errors.Is(err, system.Gone)
-		}
-		if g.rest(limited) != nil {
-			return lacks && cmp.Or(g.cfg.Failure(), ctx.Err()) == nil
+		settled := err == nil && (last.Detached == "" || last.Delay != "")
+		unreachable := err != nil && n.Address != "" && last.Role == ""
+		if settled || unreachable || g.rest(limited) != nil {
+			break
 		}
 	}
+	return last
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 	"github.com/torture-harness/torture/system"
 )
@@ -53,10 +54,19 @@ type Client interface {
 	Remove(ctx context.Context) error
 }
 
-// A Follower is a Client whose Setup creates something that replicas get only later.
-type Follower interface {
-	// HasSetup returns nil if the node has what Setup has created, and system.Gone if it lacks that.
-	HasSetup(ctx context.Context) error
+// A Describer is a Client that can describe the servers of its system. Setup must have succeeded at some client.
+type Describer interface {
+	// Describe returns the state of the server at an advertised address, or for "" that of the client's own node.
+	// It leaves out Node, Address, Behind and Error. After an error, the result has what the server has told before.
+	Describe(ctx context.Context, advertised string, withDigest bool) (Sighting, error)
+}
+
+// A Sighting is what a Describer has learned at one address.
+type Sighting struct {
+	replica.Server
+	ID         string   // the same at each address of one server; may be ""
+	Neighbours []string // the advertised addresses of further servers to which clients may be led
+	Guide      bool     // it has no data, and only leads to its neighbours
 }
 
 // Leads is the operation of the probe for the leader. Its result is true if the node considers itself a primary.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/worlds/database"
@@ -46,6 +47,26 @@ func TestFailover(t *testing.T) {
 		c := sessionsOf(t, configOf(t, strings.Replace(s.URL, s.Address, address, 1)))("register")
 		c.await("write", "k0", "7", "7") // followers serve writes too
 		clients = append(clients, c)
+	}
+	describeAll := func() (digest string) {
+		dbserver.Await(t, "one primary, and equal digests", func() error {
+			roles, digests := map[replica.Role]int{}, map[string]bool{}
+			for _, c := range clients {
+				seen, _ := c.Client.(database.Describer).Describe(t.Context(), "", true)
+				roles[seen.Role]++
+				digest, digests[seen.Digest] = seen.Digest, true
+			}
+			if roles[replica.Primary] != 1 || roles[replica.Replica] != 2 || len(digests) != 1 {
+				return fmt.Errorf("the members have the roles %v and the digests %v", roles, digests)
+			}
+			return nil
+		})
+		return digest
+	}
+	before := describeAll()
+	clients[0].await("write", "k1", "7", "7")
+	if after := describeAll(); after == before {
+		t.Errorf("the digest is %q, before and after a write", after)
 	}
 	killLeader := func() {
 		var leaders []int

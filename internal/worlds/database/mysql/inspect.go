@@ -5,11 +5,13 @@ import (
 	"database/sql/driver"
 	"errors"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/database/sqlclient"
 )
@@ -128,6 +130,32 @@ func (q *inquiry) onlyReplicated(ctx context.Context) bool {
 		condition = "@@global.log_bin AND @@global.gtid_slave_pos <> '' AND @@global.gtid_current_pos = @@global.gtid_slave_pos"
 	}
 	return q.fact(ctx, "SELECT "+condition+" FOR UPDATE") == "1"
+}
+
+// lastTransactions matches the number of the last transaction of each source in a set of GTIDs, such as 0-1-17 or UUID:1-17.
+var lastTransactions = regexp.MustCompile(`(\d+)(,|$)`)
+
+// Progress counts the transactions in the server's GTIDs. Only a user who may see the state of replication learns of a delay.
+func (s *session) Progress(ctx context.Context) (replica.Server, error) {
+	q, server, gtids := &inquiry{session: s}, replica.Server{Name: s.primary}, "@@global.gtid_executed"
+	if s.isMariaDB() {
+		gtids = "@@global.gtid_current_pos"
+	}
+	for _, match := range lastTransactions.FindAllStringSubmatch(q.fact(ctx, "SELECT "+gtids), -1) {
+		n, _ := strconv.ParseUint(match[1], 10, 64)
+		server.Position += n
+	}
+	for _, sql := range s.status {
+		refusal := s.each(ctx, sql, func(columns []string, row []driver.Value) {
+			if i := slices.Index(columns, "SQL_Delay"); i >= 0 && string(text(row[i])) != "0" {
+				server.Delay = string(text(row[i])) + "s"
+			}
+		})
+		if refusal == nil {
+			break
+		}
+	}
+	return server, q.err
 }
 
 // Busy has a pattern that does not match its own text. MySQL allows no locking read of the processlist.

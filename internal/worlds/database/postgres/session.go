@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 	"github.com/torture-harness/torture/internal/worlds/database/sqlclient"
@@ -185,6 +187,18 @@ func (s *session) Describe(ctx context.Context) (sqlclient.Server, error) {
 		}
 	}
 	return server, nil
+}
+
+const progressQuery = `SELECT concat(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - '0/0', '|',
+CASE WHEN pg_is_in_recovery() THEN nullif(current_setting('recovery_min_apply_delay', true), '0') END, '|', host(inet_server_addr()) || ':' || inet_server_port())`
+
+func (s *session) Progress(ctx context.Context) (server replica.Server, err error) {
+	var r sqlclient.Rows
+	err = s.Query(ctx, atPrimary+progressQuery, &r)
+	position, rest, _ := strings.Cut(r.String(), "|")
+	server.Position, _ = strconv.ParseUint(position, 10, 64)
+	server.Delay, server.Name, _ = strings.Cut(rest, "|")
+	return server, err
 }
 
 func (s *session) Broken() bool { return s.conn.IsClosed() }

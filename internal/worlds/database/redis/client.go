@@ -52,6 +52,7 @@ func (c *client) Do(ctx context.Context, op histories.Op) (result any, err error
 	} else if r, bad := plan(c.prefix(), c.endpoint.Workload, op); bad != nil {
 		return nil, fmt.Errorf("%w: %w", system.ErrBroken, bad)
 	} else {
+		c.noteKeys(r)
 		result, err = c.perform(ctx, r)
 	}
 	switch {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,7 @@ type driver struct {
 	// writableReplicas means that a replica accepts writes. A demoted primary then probably does so too.
 	writableReplicas atomic.Bool
 	failoverPatience time.Duration
+	written          sync.Map // has each key that a client has tried to write
 }
 
 type login struct{ user, password string }

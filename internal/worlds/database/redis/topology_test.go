@@ -95,6 +95,9 @@ func TestSentinel(t *testing.T) {
 	expect(t, established, "read k0 → ok 1")
 	expect(t, inCompose(s, ports), "read k0 → ok 1")
 	expect(t, inCompose(next, ports), "read k0 → fail not-leader")
+	if sentinel, primary := describe(t, follower, ""), describe(t, follower, old.Address); !sentinel.Guide || fmt.Sprint(sentinel.Neighbours, primary.Neighbours) != fmt.Sprint([]string{old.Address}, []string{next.Address}) {
+		t.Errorf("the Sentinel is %+v, and its primary %+v: want that they lead to the replica", sentinel, primary)
+	}
 
 	// The old primary shuts Sentinel and its replica out, but goes on serving its clients.
 	awaitOutput(t, s, "SENTINEL REPLICAS main", `"ok"`)
@@ -163,6 +166,7 @@ func TestCluster(t *testing.T) {
 	expect(t, stale, "leads → ok false", "cas "+own+" [1,1] → ok [1,1]")
 
 	awaitOutput(t, nodes[1], "CLUSTER SLOTS", ids[3])
+	t.Run("descriptions", func(t *testing.T) { describeCluster(t, c, nodes) })
 	t.Run("the own node is away", func(t *testing.T) { loseOwnNode(t, nodes, own) })
 	for workload, want := range map[string]bool{"bank": true, "set": false} {
 		c := at(t, nodes[0].URL, workload)

@@ -38,6 +38,9 @@ type client struct {
 	weaker  dburl.Level // replaces the level of reads, once the node has refused serializable
 	refused bool        // the last operation has found a replica
 	led     time.Time   // when the node last said that it leads
+
+	hidesProgress bool // the server has refused Session.Progress
+	hasTable      bool // according to the latest Describe
 }
 
 // uncommitted marks the error of an operation that has sent nothing that could commit.

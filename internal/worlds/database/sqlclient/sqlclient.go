@@ -11,6 +11,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/worlds/database"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 	"github.com/torture-harness/torture/system"
@@ -75,6 +76,8 @@ type Session interface {
 	Leads(ctx context.Context) (bool, error)
 	// Describe returns the server's product and settings.
 	Describe(ctx context.Context) (Server, error)
+	// Progress returns the Name, Position and Delay of the server, as far as it tells them. Leads must precede it.
+	Progress(ctx context.Context) (replica.Server, error)
 	// Inspect returns the server's Standing, and commits nothing. The error is Misconfigured if a run with that table could harm the server.
 	Inspect(ctx context.Context, table string) (Standing, error)
 	// Busy returns no less than the number of torture's statements that the server performs for other connections, also for closed ones.
