@@ -24,14 +24,16 @@ func (tr *Trial) downtimeCheckers() (all []checker.Checker) {
 	return all
 }
 
-// relief returns the watch over the hanging requests of a drill, or nil. With the limit 0, a further client could only
-// add failures. A generator program may rely on the true outcome of each request.
+// relief returns the watch over the hanging requests of a drill, or of a real system whose outages have a limit. It returns
+// nil for other runs. With the limit 0, a further client could only add failures.
+// A generator program may rely on the true outcome of each request.
 func (tr *Trial) relief() *relief.Watch {
 	period, limit := tr.Manifest.Timeout, tr.Manifest.MaxOutage
 	if limit != nil {
 		period = min(period, *limit)
 	}
-	if !tr.drills() || tr.ownWorkload() || period == 0 {
+	judgesOutages := tr.drills() || tr.System != nil && limit != nil
+	if !judgesOutages || tr.ownWorkload() || period == 0 {
 		return nil
 	}
 	return relief.New(period)
