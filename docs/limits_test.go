@@ -73,6 +73,7 @@ size of the response to an HTTP probe | {docker/internal/probe/probe.go answerMa
 timers that fire at one node in one second | {sim/budget.go timersMax} | The node counts as livelocked.
 events that wait for a busy node in the simulator | {sim/service.go inboxMax} | Further events are lost or fail.
 total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
+acknowledged adds to each set, with '--at' and a built-in client or the variant 'several-sets' | {run/freshsets.go fullSet} | The load moves on to new keys, unless a set is out or the run has '--judge'.
 time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {internal/workloads/workload/waits.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {internal/workloads/workload/waits.go redeliveryFactor} times as long.
 the same in the workload 'jobs' | twice '--recovery' plus {internal/workloads/workload/waits.go backlogTimeouts} times '--timeout' | The verdict is UNKNOWN.
 size of a node's log, and of the log of its clients | {internal/worlds/runlog/runlog.go Limit bytes} | The middle of the log is cut out.

@@ -19,7 +19,7 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 	if m.ReadShare != nil {
 		work = gen.Reads(*m.ReadShare, work)
 	}
-	work = tr.sized(work)
+	work = tr.withFreshSets(tr.sized(work))
 	if own := tr.Workload.Canaries; own != nil {
 		canaries.Use(own(tr.params))
 	} else {

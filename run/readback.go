@@ -67,7 +67,7 @@ func keysRead(op gen.Op, f string) []string {
 
 // keysWritten returns the keys that op tries to change, as JSON. f is the name of the workload's reads.
 func keysWritten(op gen.Op, f string) []string {
-	return keysOf(op, f, "write", "cas", "delete", "append", "w")
+	return keysOf(op, f, "write", "cas", "delete", "add", "append", "w")
 }
 
 // keysOf returns the keys of op, or of its micro-operations, for those that have one of the names.
