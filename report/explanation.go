@@ -43,7 +43,7 @@ func explainRun(in Input) []story.Sentence {
 
 func storyRun(in Input) story.Run {
 	m := in.Manifest
-	r := story.Run{History: in.History, Checker: in.Result.Checker, Services: m.Services, Foreign: foreignClients(m), Simulated: simulatedClocks(m)}
+	r := story.Run{History: in.History, Checker: in.Result.Checker, Services: servicesOrAddresses(in), Foreign: foreignClients(m), Simulated: simulatedClocks(m)}
 	if m.Conditions != nil {
 		r.Conditions = *m.Conditions
 	}

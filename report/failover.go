@@ -133,6 +133,16 @@ func replicaLines(s failover.Summary, began time.Time) (lines []string) {
 	return lines
 }
 
+// servicesOrAddresses returns the service of each node. A node that ran before the run has no service to speak of, so it gets its address.
+func servicesOrAddresses(in Input) []string {
+	names := slices.Clone(in.Manifest.Services)
+	addresses := failover.Addresses(in.History)
+	for i := range names {
+		names[i] = cmp.Or(addresses[fmt.Sprint("n", i+1)], names[i])
+	}
+	return names
+}
+
 // failover writes the failoverBlock, if the run has one.
 func (t text) failover() {
 	b := failoverOf(t.in)

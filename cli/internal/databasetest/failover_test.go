@@ -135,7 +135,7 @@ func TestAFailoverThatLosesWrites(t *testing.T) {
 		p.primary.Admin(replicaOf(p.replica.Address))
 		p.replica.Admin("REPLICAOF NO ONE")
 	})
-	got.Want(t, clitest.ExitInvalid)
+	got.Want(t, clitest.ExitInvalid, "("+p.replica.Address+")")
 	wantLine(t, got, `lost +\d+ writes?, acknowledged within [\d.]+s, from TIME to TIME`)
 	wantLine(t, got, "replicas +"+p.primary.Address+" had caught up by TIME")
 	pages, _ := filepath.Glob(filepath.Join(store, "*", "report.html"))

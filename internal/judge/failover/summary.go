@@ -91,6 +91,19 @@ func Summarize(h histories.History, r checker.Result, o Options) (s Summary, ok 
 	return s, true
 }
 
+// Addresses returns the address of each surveyed node of h that torture has not started.
+func Addresses(h histories.History) map[string]string {
+	addresses := map[string]string{}
+	for _, survey := range surveysIn(h) {
+		for _, s := range survey.Servers {
+			if s.Address != "" {
+				addresses[s.Node] = s.Address
+			}
+		}
+	}
+	return addresses
+}
+
 // A taken survey has the time of its end.
 type taken struct {
 	replica.Survey
