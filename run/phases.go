@@ -8,6 +8,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/workloads/canary"
+	"github.com/torture-harness/torture/internal/workloads/relief"
 	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/nemesis"
 )
@@ -24,6 +25,9 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 		canaries.Use(own(tr.params))
 	} else {
 		work = canaries.Follow(work)
+	}
+	if tr.relief() != nil && m.MaxOutage != nil {
+		work = relief.FollowUp(work, *m.MaxOutage, tr.requestOptions().Declares)
 	}
 	switch {
 	case len(m.Load) > 0:

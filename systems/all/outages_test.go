@@ -2,6 +2,8 @@ package all
 
 import (
 	"math/rand/v2"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +12,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
@@ -84,7 +88,7 @@ func (w *drillWorld) Invoke(op histories.Op) {
 	if op.F == histories.Inject {
 		w.fault = w.now
 	}
-	if op.Process.Client() && (w.fault == 0 || w.now < w.fault.Add(w.outage)) {
+	if op.Process.Client() && w.outage > 0 && (w.fault == 0 || w.now < w.fault.Add(w.outage)) {
 		w.old[op.Process] = true
 	}
 	switch {
@@ -99,19 +103,25 @@ func (w *drillWorld) Invoke(op histories.Op) {
 	}
 }
 
-// drill performs a drill of s behind one address, with two clients and the limit 1 s.
-func (s subject) drill(t *testing.T, w drillWorld) outcome {
+// drill performs a drill of s behind one address, with the limit 1 s.
+func (s subject) drill(t *testing.T, w drillWorld, b behaviour) outcome {
 	sys, place := behindOneAddress().System(targets.Params{}), run.Place{Name: "external", External: true, Timeout: time.Second, Interval: time.Second}
 	sys.Nodes[0].Address = "store:1"
 	s = s.limited(time.Second)
 	s.Services = []string{"store"}
-	s.World, s.Drill, s.Clients, s.Timeout, s.Recovery = place.Name, &store.Drill{Fault: "fail over"}, 2, 3*time.Second, time.Second
+	s.World, s.Drill, s.Timeout, s.Recovery = place.Name, &store.Drill{Fault: "fail over"}, 3*time.Second, time.Second
 	tr, err := run.NewTrial(realsystem.OfSystem(sys), s.Manifest, nil, place)
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.world = &world{serve: services[s.Workload], nodes: tr.Nodes, timeout: s.Timeout, rand: rand.New(rand.NewPCG(s.Seed, 0)), replicas: map[string]replica{"n1": {}}}
-	w.old = map[histories.Process]bool{}
+	w.behaviour, w.old = b, map[histories.Process]bool{}
+	if b.service != nil {
+		w.serve = b.service
+	}
+	if b.replica != nil {
+		w.nodes, w.replicas["n2"] = []string{"n1", "n2"}, replica{}
+	}
 	return perform(t, tr, &w)
 }
 
@@ -120,15 +130,94 @@ func TestOldConnectionsThatHangAreNoOutage(t *testing.T) {
 		if s.target.Name != anySystem().Name || s.Variants != nil {
 			return
 		}
+		s.Clients = 2
 		for _, hang := range []time.Duration{0, 2500 * time.Millisecond} {
-			if o := s.drill(t, drillWorld{outage: 200 * time.Millisecond, hang: hang}); o.Verdict != checker.Valid {
+			if o := s.drill(t, drillWorld{outage: 200 * time.Millisecond, hang: hang}, behaviour{}); o.Verdict != checker.Valid {
 				t.Errorf("a brief failover, after which old connections hang for %v: %v", hang, o)
 			}
-			if o := s.drill(t, drillWorld{outage: 1500 * time.Millisecond, hang: hang}); !o.has("long-outage") {
+			if o := s.drill(t, drillWorld{outage: 1500 * time.Millisecond, hang: hang}, behaviour{}); !o.has("long-outage") {
 				t.Errorf("a long failover, after which old connections hang for %v: %v", hang, o)
 			}
 		}
 	})
+}
+
+func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
+	inShard := func(op histories.Op) bool {
+		return slices.ContainsFunc(kinds.Keys(op.F, op.Key, op.Value, false), func(key string) bool {
+			n, _ := strconv.Atoi(strings.Trim(key, `"k`))
+			return n%4 == 1
+		})
+	}
+	for _, c := range []struct {
+		workload, keys, f string
+		rate              float64
+	}{{"register", "uniform:16", "write", 30}, {"cas", "", "cas", 50}, {"bank", "", "transfer", 30}, {"list-append", "", "txn", 50}, {"rw-register", "", "txn", 100}} {
+		for seed := range short.Rounds(uint64(20)) {
+			r := rand.New(rand.NewPCG(seed, 5))
+			for name, store := range map[string]struct {
+				length time.Duration
+				fails  func(histories.Op) bool
+			}{
+				"long": {3 * time.Second, inShard}, "brief": {900 * time.Millisecond, inShard},
+				"flaky": {3 * time.Second, func(histories.Op) bool { return r.IntN(5) == 0 }},
+			} {
+				s := subjectOf(anySystem(), c.workload, "", seed+1)
+				s.Keys, s.Rate, s.Clients = c.keys, c.rate, 3
+				o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "read-only", func(op histories.Op) bool {
+					since := op.Time.Duration() - 2*time.Second
+					return op.F == c.f && !gen.ReadOnly(op) && 0 < since && since < store.length && store.fails(op)
+				})})
+				if (o.Verdict == checker.Valid) == (name == "long") {
+					t.Errorf("%s, %s: %v", c.workload, name, o)
+				}
+			}
+		}
+	}
+}
+
+func TestMessagesThatAreWithheldAreAnOutage(t *testing.T) {
+	for _, workload := range []string{"queue", "kafka", "kafka-txn"} {
+		for _, length := range []time.Duration{500 * time.Millisecond, 3 * time.Second} {
+			withholding := func(tx *transaction, op histories.Op) any {
+				switch since := tx.now.Duration() - 2*time.Second; {
+				case since < 0 || since > length || op.F == "enqueue":
+					return services[workload](tx, op)
+				case op.F == "dequeue":
+					return raw("null")
+				}
+				result := services[workload](tx, op)
+				if _, aborted := result.(system.NoEffect); aborted {
+					return result
+				}
+				steps := as[[][]any](histories.Encode(result))
+				for _, step := range steps {
+					if step[0] == "poll" {
+						step[2] = []any{}
+					}
+				}
+				return steps
+			}
+			s := subjectOf(anySystem(), workload, "", 1)
+			s.Rate = 150
+			if o := s.drill(t, drillWorld{}, behaviour{service: withholding}); o.has("long-outage") != (length > time.Second) {
+				t.Errorf("%s, for %v: %v", workload, length, o)
+			}
+		}
+	}
+}
+
+func TestMessagesThatAlwaysLagAreNoOutage(t *testing.T) {
+	for seed := range short.Rounds(uint64(20)) {
+		for _, lag := range []time.Duration{700 * time.Millisecond, 1300 * time.Millisecond, 2500 * time.Millisecond} {
+			s := subjectOf(anySystem(), "kafka", "", seed+1)
+			s.Rate, s.TimeLimit = []float64{10, 50}[seed%2], 12*time.Second
+			b := behaviour{lag: lag, replica: func(op histories.Op) string { return map[bool]string{true: "n2", false: "n1"}[op.F == "poll"] }}
+			if o := s.drill(t, drillWorld{}, b); o.has("long-outage") {
+				t.Errorf("lag %v: %v", lag, o)
+			}
+		}
+	}
 }
 
 func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {

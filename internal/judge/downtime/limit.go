@@ -56,6 +56,13 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			found.Addf("long-outage", out.ops(), "%s", why)
 			reported = timeline.Union(reported, []timeline.Period[int]{{From: out.Ops[0], To: out.Ops[1]}})
 		}
+		if limit > 0 && len(reported) == 0 {
+			for _, out := range o.outages(h, &limit, oddsInDoubt) {
+				if out.Duration-excused.Within(out.From, out.To()).Duration() > limit {
+					found.Undecided(fmt.Sprintf("%s. That exceeds the limit of %v, but so few requests may have failed by chance: raise --rate", out, limit))
+				}
+			}
+		}
 		if limit == 0 {
 			found.Looked("whether any request fails")
 			reportFailures(found, h, o, func(r request) bool {

@@ -154,6 +154,11 @@ func StatOf[T any](stats map[string]any, name string) (value T, found bool) {
 // An outage reaches from the first request that did not get a prompt success to the last. So it is a little shorter than
 // the time for which the system was away: by the distance of two requests, at most.
 func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
+	return o.outages(h, limit, oddsMin)
+}
+
+// outages is Outages with the odds against chance that suffice for a part with many requests.
+func (o Options) outages(h histories.History, limit *time.Duration, odds float64) []Outage {
 	shortest, shortestPart := Shortest, shortestPartial
 	if limit != nil && *limit > 0 {
 		shortest, shortestPart = min(shortest, *limit), min(shortestPart, *limit)
@@ -167,8 +172,8 @@ func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
 		if r.write {
 			m = &writes
 		}
-		if r.outcome == refused && groundless[r.end] {
-			r.outcome = failed
+		if groundless[r.end] {
+			r.outcome, r.err = failed, cmp.Or(r.err, "empty although messages wait")
 		}
 		if r.outcome == succeeded && r.starting > 0 {
 			started = *r
@@ -185,7 +190,7 @@ func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
 	total := both.outages(nil)
 	unasked := func(o Outage) bool { return usual.hidesReader(o, reads.unserved, writes.unserved) }
 	all := append(append([]Outage{}, slices.DeleteFunc(reads.outages(total), unasked)...), writes.outages(total)...)
-	partial := o.partialOutages(h, requests, all, shortestPart)
+	partial := o.partialOutages(h, requests, all, shortestPart, odds)
 	insistent := func(o Outage) bool { // final operations may ask for nothing but the part that is out
 		return h.Final(o.Ops[0]) && slices.ContainsFunc(partial, func(p Outage) bool { return p.covers(o) })
 	}

@@ -13,16 +13,17 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/recovery"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
-// This file finds partial outages. A part is one kind of operation, or one key. Each gets few requests, so a system
+// This file finds partial outages. A part is one kind of operation, one key, or both. Each gets few requests, so a system
 // that fails at random also has parts with several failures in a row. Such a streak is an outage only if the failures
 // of its period stick to certain parts.
 
 const (
-	// oddsMin are the least odds against chance for a partial outage.
-	oddsMin = 10_000
+	// oddsMin are the least odds against chance for a partial outage. From oddsInDoubt on, one that would exceed the
+	// limit withholds the verdict.
+	oddsMin, oddsInDoubt = 10_000, 300
 	// triesMax is the number of streaks of similar start and length that are tested in vain. It keeps the work for a
 	// flaky system nearly linear.
 	triesMax = 8
@@ -45,24 +46,28 @@ type streak struct {
 }
 
 // partialOutages returns the partial outages that no other outage covers. total has the other outages.
-func (o Options) partialOutages(h histories.History, requests []request, total []Outage, shortest time.Duration) []Outage {
+func (o Options) partialOutages(h histories.History, requests []request, total []Outage, shortest time.Duration, odds float64) []Outage {
 	first := slices.IndexFunc(requests, func(r request) bool { return r.outcome == succeeded })
 	if first < 0 || !slices.ContainsFunc(requests, request.unserved) {
 		return nil
 	}
 	var byKind, byKey []use
+	ofKind := map[string][]use{}
 	for i := first; i < len(requests); i++ {
 		r := &requests[i]
 		if o.Undeclared && r.outcome == failed && h.Type(r.end) == histories.Fail { // the state of its key may call for that error
 			continue
 		}
-		keys := slices.DeleteFunc(recovery.Objects(h, r.begin, r.write), func(key string) bool { return key == "" })
-		slices.Sort(keys)
-		byKind, byKey = append(byKind, use{r, []string{r.f}}), append(byKey, use{r, slices.Compact(keys)})
+		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write && !r.unserved()) // a key that is only read may fail a transaction
+		byKind, byKey, ofKind[r.f] = append(byKind, use{r, []string{r.f}}), append(byKey, use{r, keys}), append(ofKind[r.f], use{r, keys})
 	}
+	name := func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) }
 	all := slices.Clone(total)
-	all = surveyOf(byKind, total).outages(all, shortest, func(f string) string { return f })
-	all = surveyOf(byKey, total).outages(all, shortest, func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) })
+	all = surveyOf(byKind, total, odds).outages(all, shortest, func(f string) string { return f })
+	all = surveyOf(byKey, total, odds).outages(all, shortest, name)
+	for _, f := range slices.Sorted(maps.Keys(ofKind)) {
+		all = surveyOf(ofKind[f], total, odds).outages(all, shortest, func(key string) string { return f + " of " + name(key) })
+	}
 	return all[len(total):]
 }
 
@@ -71,7 +76,8 @@ type survey struct {
 	uses   []use                                     // in the order of their starts
 	total  map[bool]timeline.Periods[histories.Time] // the outages of all reads and of all writes, by request.write
 	pauses []histories.Time                          // the times at which the load has paused or ended
-	usual  map[string]*share                         // by kind of operation: the requests without a prompt success
+	usual  map[string]*share                         // by kind of operation: the unserved requests
+	odds   float64                                   // those against chance that suffice for a part with many requests
 }
 
 // A share counts some requests among all.
@@ -93,9 +99,9 @@ func (s share) logLikelihood() (sum float64) {
 	return sum
 }
 
-func surveyOf(uses []use, total []Outage) survey {
+func surveyOf(uses []use, total []Outage, odds float64) survey {
 	slices.SortStableFunc(uses, func(a, b use) int { return cmp.Compare(a.began, b.began) })
-	s := survey{uses: uses, total: map[bool]timeline.Periods[histories.Time]{}, usual: map[string]*share{}}
+	s := survey{uses: uses, odds: odds, total: map[bool]timeline.Periods[histories.Time]{}, usual: map[string]*share{}}
 	for _, o := range total {
 		write := o.Requests == "writes"
 		s.total[write] = timeline.Union(s.total[write], []timeline.Period[histories.Time]{{From: o.From, To: o.To()}})
@@ -110,7 +116,7 @@ func surveyOf(uses []use, total []Outage) survey {
 			s.usual[u.f] = new(share)
 		}
 		if u.outcome != redirected {
-			s.usual[u.f].add(u.outcome != succeeded || u.slow)
+			s.usual[u.f].add(u.unserved())
 		}
 	}
 	return s
@@ -134,7 +140,7 @@ func (s survey) outages(known []Outage, shortest time.Duration, name func(part s
 				continue
 			}
 			out := s.prove(st)
-			if out == 0 {
+			if out == 0 || s.missedLeader(st) {
 				tries[similar]++
 				continue
 			}
@@ -142,7 +148,7 @@ func (s survey) outages(known []Outage, shortest time.Duration, name func(part s
 			pause, retired := s.pauseAfter(st.to), st.unserved[n-1].ended.Add(retiredGaps*o.Duration/time.Duration(n))
 			o.Others, o.Open = out-1, st.resumed > pause && pause <= retired
 			o.endless = o.Open
-			known = append(known, o.with(st.unserved))
+			known = append(slices.DeleteFunc(known, func(k Outage) bool { return k.Part != "" && o.covers(k) }), o.with(st.unserved))
 		}
 	}
 	return known
@@ -151,8 +157,12 @@ func (s survey) outages(known []Outage, shortest time.Duration, name func(part s
 // streaks returns the streaks of the reads or of the writes that last at least for shortest, the longest first. A pause of
 // the load ends a streak. A request that times out shows only that its part was out when it began.
 func (s survey) streaks(write bool, shortest time.Duration) (all []streak) {
-	successes, unserved := map[string][]histories.Time{}, map[string][]*request{}
+	successes, unserved, byError := map[string][]histories.Time{}, map[string][]*request{}, map[string][]use{}
 	for _, u := range s.uses {
+		if u.write == write && u.outcome != succeeded && u.unserved() && u.parts != nil {
+			err := varying.ReplaceAllString(u.err, "N")
+			byError[err] = append(byError[err], u)
+		}
 		for _, part := range u.parts {
 			if u.write == write && u.outcome == succeeded {
 				successes[part] = append(successes[part], u.ended)
@@ -165,6 +175,7 @@ func (s survey) streaks(write bool, shortest time.Duration) (all []streak) {
 	for _, part := range slices.Sorted(maps.Keys(unserved)) {
 		ends := append(successes[part], never)
 		slices.Sort(ends)
+		successes[part] = ends
 		for rest := unserved[part]; len(rest) > 0; {
 			st := streak{part: part, from: rest[0].began}
 			next, _ := slices.BinarySearch(ends, st.from+1)
@@ -185,8 +196,51 @@ func (s survey) streaks(write bool, shortest time.Duration) (all []streak) {
 			rest = rest[n:]
 		}
 	}
+	for _, err := range slices.Sorted(maps.Keys(byError)) {
+		all = append(all, s.sharedStreaks(byError[err], successes, shortest)...)
+	}
 	slices.SortStableFunc(all, func(a, b streak) int { return cmp.Compare(b.to-b.from, a.to-a.from) })
 	return all
+}
+
+// sharedStreaks returns the streaks of several parts together, such as the keys of a shard, each of which may get few
+// requests or be in use only briefly. Such a streak has consecutive failures with one error. Each of them has a part without
+// a success in the whole streak. successes has the times of each part's successes in order, and then never.
+func (s survey) sharedStreaks(failures []use, successes map[string][]histories.Time, shortest time.Duration) (all []streak) {
+	resumed := func(part string, from histories.Time) histories.Time {
+		next, _ := slices.BinarySearch(successes[part], from+1)
+		return successes[part][next]
+	}
+	holds := func(first, last int) bool {
+		from, to := failures[first].began, failures[last].began
+		isOut := func(part string) bool { return resumed(part, from) > to }
+		return to <= s.pauseAfter(from) && !slices.ContainsFunc(failures[first:last+1], func(u use) bool { return !slices.ContainsFunc(u.parts, isOut) })
+	}
+	for first, last := 0, 0; last < len(failures); last++ {
+		first += sort.Search(last-first, func(n int) bool { return holds(first+n, last) })
+		last += sort.Search(len(failures)-last-1, func(n int) bool { return !holds(first, last+n+1) })
+		st, failed := streak{from: failures[first].began, to: failures[last].began}, map[string]int{}
+		for _, u := range failures[first : last+1] {
+			st.unserved = append(st.unserved, *u.request)
+			for _, part := range u.parts {
+				if failed[part]++; failed[part] > failed[st.part] && resumed(part, st.from) > st.to {
+					st.part, st.resumed = part, resumed(part, st.from)
+				}
+			}
+		}
+		if (st.to - st.from).Duration() >= shortest {
+			all = append(all, st)
+		}
+	}
+	return all
+}
+
+// missedLeader reports whether all requests of a streak were redirected, and none went to the node that served its part next.
+func (s survey) missedLeader(st streak) bool {
+	next := slices.IndexFunc(s.uses, func(u use) bool {
+		return u.ended == st.resumed && u.outcome == succeeded && slices.Contains(u.parts, st.part)
+	})
+	return next >= 0 && !slices.ContainsFunc(st.unserved, func(r request) bool { return r.outcome != redirected || r.node == s.uses[next].node })
 }
 
 // prove returns partsOut for the first choice of requests with a result. A shard often fails both reads and writes, and
@@ -207,7 +261,7 @@ func (s survey) prove(st streak) int {
 // partsOut returns the number of parts that were out during a streak, or 0 if chance may explain it. It reads the
 // selected requests of that period, at the nodes that served any such request then. Two tests must pass:
 //
-//   - So many requests without a success are unusual for their kinds of operations.
+//   - So many unserved requests are unusual for their kinds of operations.
 //   - One rate of failures for the unserved parts and another for the rest fit far better than a common rate. This
 //     likelihood-ratio test charges for the choice of the parts, so that keys with a single request prove nothing.
 func (s survey) partsOut(st streak, selects func(use) bool) int {
@@ -237,18 +291,24 @@ func (s survey) partsOut(st streak, selects func(use) bool) int {
 	for _, out := range isOut { // the order makes no difference
 		parts.add(out)
 	}
-	surprise := 0.0
+	surprise, own := 0.0, 0
 	for _, u := range period {
 		common.add(u.unserved())
+		if slices.Contains(u.parts, st.part) {
+			own++
+		}
 		if slices.ContainsFunc(u.parts, func(part string) bool { return isOut[part] }) {
 			within.add(u.unserved())
-			surprise -= math.Log((s.usual[u.f].some + 1) / (s.usual[u.f].all + 2))
+			if u.unserved() {
+				surprise -= math.Log((s.usual[u.f].some + 1) / (s.usual[u.f].all + 2))
+			}
 		} else {
 			rest.add(u.unserved())
 		}
 	}
 	gain := parts.logLikelihood() + within.logLikelihood() + rest.logLikelihood() - common.logLikelihood()
-	if !isOut[st.part] || within.some*rest.all <= rest.some*within.all || min(gain, surprise) < math.Log(oddsMin) {
+	sticks := gain >= math.Log(oddsMin) || gain >= math.Log(s.odds) && own > unusualRequests
+	if !isOut[st.part] || within.some*rest.all <= rest.some*within.all || !sticks || surprise < math.Log(oddsMin) {
 		return 0
 	}
 	return int(parts.some)

@@ -3,6 +3,7 @@ package downtime
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"testing"
 	"time"
 
@@ -41,14 +42,17 @@ func longestStreak(h histories.History, partOf func(histories.Span) string) (lon
 func TestPartialOutagesAgreeWithTheDefinition(t *testing.T) {
 	for seed := range short.Rounds(uint64(200)) {
 		r := rand.New(rand.NewPCG(seed, 2))
-		keys, shards, ofKind := 4+r.IntN(13), 2+r.IntN(3), seed%4 == 0
+		keys, shards := 4+r.IntN(13), 2+r.IntN(3)
+		ofKind, ofShard := seed%4 <= 1, seed%4 >= 1
+		isOut := func(f string, key int) bool {
+			return f != "read" && (!ofKind || f == "cas") && (!ofShard || key%shards == 0)
+		}
 		end := 6*second + time.Duration(r.Int64N(int64(5*second)))
-		out := failing("unavailable", func(c call) bool {
-			return c.f != "read" && c.in(3*second, end) && (ofKind && c.f == "cas" || !ofKind && c.key%shards == 0)
-		})
+		out := failing("unavailable", func(c call) bool { return c.in(3*second, end) && isOut(c.f, c.key) })
 		h := scene{[][]string{one, three}[seed%2], 100 + 100*r.Float64(), 14 * second, out, nil}.historyOf(t, seed, threeKinds, uniform(keys))
 		want := longestStreak(h, func(c histories.Span) string {
-			return map[bool]string{true: h.F(c.Begin), false: string(h.Key(c.Begin))}[ofKind]
+			key, _ := strconv.Atoi(string(h.Key(c.Begin)))
+			return fmt.Sprint(isOut(h.F(c.Begin), key))
 		})
 		var got []Outage
 		for _, o := range Outages(h, options, nil) {
@@ -96,7 +100,11 @@ func TestChanceMakesNoPartialOutage(t *testing.T) {
 		for seed := range short.Rounds(uint64(60)) {
 			keys := []int{2, 16, 200, 100_000}[seed%4]
 			pick := []func(int) func(*rand.Rand) int{uniform, skewed}[seed/4%2](keys)
-			for _, o := range Outages(scene{three, float64(30 + 70*(seed%3)), 12 * second, s, nil}.historyOf(t, seed, threeKinds, pick), options, nil) {
+			h := scene{three, float64(30 + 70*(seed%3)), 12 * second, s, nil}.historyOf(t, seed, threeKinds, pick)
+			if r := judge(Limit(options, 1500*ms, outage.Needs{}), h); r.Verdict == checker.Unknown {
+				t.Errorf("%s, seed %d: %v: %s", name, seed, r.Verdict, r.Why)
+			}
+			for _, o := range Outages(h, options, nil) {
 				if o.Part != "" {
 					t.Errorf("%s, seed %d: %v", name, seed, o)
 				}
@@ -126,5 +134,42 @@ func TestErrorsOfAUsersWorkloadMakeNoPartialOutage(t *testing.T) {
 	}
 	if all := Outages(h, options, nil); len(all) != 1 || fmt.Sprint(all[0].Subject(), all[0].Open) != "writes (partial: key 0)true" {
 		t.Errorf("in a workload that declares its errors: got %v", all)
+	}
+}
+
+func TestShardIsMeasuredAcrossItsKeys(t *testing.T) {
+	for name, c := range map[string]struct {
+		isOut func(call) bool
+		want  checker.Verdict
+	}{
+		"one shard":          {func(c call) bool { return c.key%4 == 1 && c.in(3*second, 6*second) }, checker.Invalid},
+		"each shard in turn": {func(c call) bool { return c.key%4 == int(c.at/second)-3 }, checker.Valid},
+	} {
+		for seed := range short.Rounds(uint64(60)) {
+			requests := 0
+			pick := func(r *rand.Rand) int { // each key is in use for about 1.3 s
+				requests++
+				return requests/16 + r.IntN(8)
+			}
+			h := scene{one, 100, 10 * second, failing("unavailable", c.isOut), nil}.historyOf(t, seed, []string{"write"}, pick)
+			if r := judge(Limit(options, 2*second, outage.Needs{}), h); r.Verdict != c.want {
+				t.Errorf("%s, seed %d: got %v", name, seed, Outages(h, options, nil))
+			}
+		}
+	}
+}
+
+func TestRequestsThatMissTheLeaderOfAKeyAreNoOutage(t *testing.T) {
+	for leaderAsked, want := range map[bool]int{false: 0, true: 1} {
+		h := everyTenMs(t, func(at time.Duration) scripted {
+			c := scripted{node: three[at/(10*ms)%3], f: "poll", value: fmt.Sprintf(`[["poll",%d,0]]`, at/(10*ms)%3)}
+			if c.node == "n1" && 2*second <= at && at < 4*second {
+				c.node, c.err = map[bool]string{false: "n2", true: three[at/(30*ms)%3]}[leaderAsked], "not-leader"
+			}
+			return c
+		})
+		if all := Outages(h, options, nil); len(all) != want {
+			t.Errorf("the leader was asked: %t: got %v", leaderAsked, all)
+		}
 	}
 }

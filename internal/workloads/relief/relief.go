@@ -3,6 +3,8 @@
 //
 // So a run relieves a thread of its hanging request: the thread goes on as a new process, with a new client. The
 // workload's generator takes the request for one of unknown outcome. The history gets its true outcome.
+//
+// [FollowUp] keeps rare requests from hiding the outage of a small part.
 package relief
 
 import (

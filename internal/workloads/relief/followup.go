@@ -1,0 +1,96 @@
+package relief
+
+import (
+	"slices"
+	"time"
+
+	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/system"
+)
+
+const (
+	// followUps is the greatest number of searches for a follow-up within the limit of an outage.
+	followUps = 20
+	// A search has up to drawsMax draws, so pauseMin limits its cost. After missesMax searches in vain, the load has left the key.
+	drawsMax, pauseMin, missesMax = 256, 50 * time.Millisecond, 50
+)
+
+// FollowUp returns load with more requests like one that has failed, until one is answered for its key. For comparison, they go to
+// that key and to others in turn. A small shard otherwise gets too few requests to tell its outage from chance. A follow-up is
+// another random draw of the load's next operation, so the load might have sent it anyway.
+// declares reports whether an error is a right answer to the operation f.
+func FollowUp(load gen.Generator, limit time.Duration, declares func(f, err string) bool) gen.Generator {
+	return &follower{load: load, pause: max(pauseMin, limit/followUps), declares: declares}
+}
+
+type follower struct {
+	load     gen.Generator
+	pause    time.Duration
+	declares func(f, err string) bool
+
+	failed gen.Op
+	keys   []string // those of failed for which no such request was answered since
+	misses int      // searches in a row in which no draw was a follow-up
+
+	due       histories.Time
+	elsewhere bool              // a request for other keys must precede the next follow-up for the keys
+	rested    bool              // an ordinary request has begun since the latest follow-up
+	waiting   bool              // a follow-up is in flight; further ones might leave all clients hanging
+	sender    histories.Process // of that follow-up
+}
+
+func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
+	op, rest, at := gen.Ask(f.load, ctx)
+	if op == nil && rest == nil {
+		return nil, nil, 0
+	}
+	next := *f
+	next.load = rest
+	if op == nil || len(f.keys) == 0 || f.misses == missesMax {
+		return op, &next, at
+	}
+	if !f.waiting && f.rested && ctx.Time >= f.due {
+		next.due, next.misses = ctx.Time.Add(f.pause), f.misses+1
+		for draw := range uint64(drawsMax) {
+			other, rest, _ := gen.Ask(f.load, ctx.At(draw))
+			if other != nil && f.resembles(*other) && f.elsewhere == (len(f.without(*other, false)) == len(f.keys)) {
+				next.load, next.misses, next.elsewhere = rest, 0, !f.elsewhere
+				next.rested, next.waiting, next.sender = false, true, other.Process
+				return other, &next, 0
+			}
+		}
+	}
+	next.rested, next.elsewhere = true, f.elsewhere && !f.resembles(*op)
+	return op, &next, at
+}
+
+func (f *follower) resembles(op gen.Op) bool {
+	return op.F == f.failed.F && gen.ReadOnly(op) == gen.ReadOnly(f.failed)
+}
+
+// without returns f.keys without those that op names, or that it writes.
+func (f *follower) without(op gen.Op, written bool) []string {
+	named := kinds.Keys(op.F, op.Key, op.Value, written)
+	return slices.DeleteFunc(slices.Clone(f.keys), func(key string) bool { return slices.Contains(named, key) })
+}
+
+func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
+	next := *f
+	next.load = gen.Tell(f.load, ctx, ev)
+	if !ev.Process.Client() || ev.Type == histories.Invoke {
+		return &next
+	}
+	next.waiting = f.waiting && ev.Process != f.sender
+	switch answered := ev.Type == histories.OK || f.declares(ev.F, ev.Error); {
+	case answered && len(f.keys) > 0 && f.resembles(ev):
+		next.keys = f.without(ev, !gen.ReadOnly(ev))
+	case answered, ev.Error == string(system.NotLeader):
+	case len(f.keys) == 0 || f.misses > 0:
+		next.failed, next.keys, next.misses = ev, kinds.Keys(ev.F, ev.Key, ev.Value, false), 0
+	case f.resembles(ev): // only a success is of use for the comparison
+		next.elsewhere = true
+	}
+	return &next
+}
