@@ -22,10 +22,7 @@ type awaited struct {
 	seen    map[sighting]bool
 	arrived histories.Time // when a final read last returned something new
 	overdue bool           // the latest round was overdue
-
-	complete  int            // number of the latest rounds after which no read lacked anything
-	completed histories.Time // the end of the first of them
-	turn      int            // selects the clients; it stays while their reads lack something
+	confirmation
 }
 
 type keyValue struct{ key, value string }

@@ -62,7 +62,7 @@ func bank() Workload {
 		},
 		Final:   func(p Params, _ string) []FinalOp { return []FinalOp{{Op: read(p)}} },
 		Checker: judge, LastWrites: lastWrites{objects: transfers, overwrites: true}.generator,
-	}.lagging(rereads{compares: true}, func(string) bool { return true }).contended()
+	}.lagging(rereads{compares: true}, func(string) bool { return true }).steady(renewed).contended()
 }
 
 // qualifyBank adds to a bank's result what the total cannot show. A bank that ignores all transfers

@@ -74,7 +74,7 @@ func idempotentRequests() Workload {
 				return op
 			}, gen.Count(idempotent.Submit, 0))
 		},
-	}.judged(func() checker.Checker { return idempotency.Check(idempotency.Options{}) })
+	}.judged(func() checker.Checker { return idempotency.Check(idempotency.Options{}) }).steady(renewed)
 }
 
 // requestsPerAccount limits the requests of an account, so that reads stay small in a long run. An account

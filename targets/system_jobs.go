@@ -45,7 +45,7 @@ func backgroundJobs() Workload {
 		CatchUp: awaitJobs, Grows: true,
 		LastWrites: lastWrites{objects: onFirstKeys(storing(jobs.Submit)), perNode: jobsPerNode}.generator,
 		Checker:    jobsChecker, Clients: jobsChecker,
-	}
+	}.steady(renewed)
 }
 
 // jobsChecker returns the checker of p.Model.

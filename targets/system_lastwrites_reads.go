@@ -197,13 +197,7 @@ func eachState(done gen.Op, yield func(keyValue)) {
 // checkers whose model allows any lag. A system that drops all writes after its last fault would satisfy them.
 func unlessLacking(c checker.Checker) checker.Checker {
 	return amend(c, func(r *checker.Result, h histories.History) {
-		var finals []gen.Op
-		for i := checker.EndingOf(h).From; i < h.Len() && !catchup.IsCanary(h, i); i++ {
-			if h.Process(i).Client() {
-				finals = append(finals, h.At(i))
-			}
-		}
-		misses := slices.DeleteFunc(lastBatch(finals).misses(), func(m miss) bool { return !catchup.Marked(h, h.Pair(m.read.Index)) })
+		misses := slices.DeleteFunc(lastBatch(finalsOf(h)).misses(), func(m miss) bool { return !catchup.Marked(h, h.Pair(m.read.Index)) })
 		if len(misses) == 0 || r.Verdict == checker.Unknown {
 			return
 		}
@@ -219,4 +213,14 @@ func unlessLacking(c checker.Checker) checker.Checker {
 		}
 		withhold(r, why)
 	})
+}
+
+// finalsOf returns the events of the final operations before the recovery probe.
+func finalsOf(h histories.History) (finals []gen.Op) {
+	for i := checker.EndingOf(h).From; i < h.Len() && !catchup.IsCanary(h, i); i++ {
+		if h.Process(i).Client() {
+			finals = append(finals, h.At(i))
+		}
+	}
+	return finals
 }

@@ -72,7 +72,7 @@ func logsOf(name, doc string, write system.Request) Workload {
 			}
 			return afterTests(p, sends, inRounds(logLoad.after, func(load logLoad, past rounds.Past) gen.Generator { return sweepRound(p, write.F, load, past) }))
 		},
-	}.judged(func() checker.Checker { return unlessArriving(kafka.New(kafka.Options{})) })
+	}.judged(func() checker.Checker { return unlessArriving(kafka.New(kafka.Options{})) }).steady(renewed)
 }
 
 func pollOp(key int, offset int64) gen.Op {

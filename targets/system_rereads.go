@@ -18,15 +18,8 @@ type rereads struct {
 	compares  bool // a read lags if another node returns something else, and the writes are not followed
 }
 
-const (
-	// quietMin is the least time without an arrival after which rereads end.
-	quietMin = 3 * time.Second
-	// One address may hide several replicas, so one complete read proves little. Rereads go on until completeRounds
-	// in a row lack nothing, or have taken completeMax. Random reads then miss one of five replicas in 0.1% of all runs.
-	completeRounds, completeMax = 32, 2 * time.Second
-	// reconnectEvery is the number of these rounds that share their connections, each of which may stay at one replica.
-	reconnectEvery = 3
-)
+// quietMin is the least time without an arrival after which rereads end.
+const quietMin = 3 * time.Second
 
 // catchUp is the Workload.CatchUp of r.
 func (r rereads) catchUp(p Params) gen.Generator {
@@ -59,7 +52,10 @@ func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awa
 		}
 	}
 	if again == nil {
-		return r.confirm(p, a, past, complete)
+		if r.compares || r.revisions || complete == nil || a.suffices(p, past.Now) { // Workload.steady confirms the first two kinds
+			return nil, a
+		}
+		return a.round(p, past, complete, a.overdue, connections(r.converges)), a // other models may promise something for each connection
 	}
 	a.complete = 0
 	quiet, nothingArrived := (past.Now - a.arrived).Duration(), a.arrived.Add(past.Waited) <= past.Now
@@ -76,25 +72,6 @@ func (r rereads) next(p Params, a awaited, past rounds.Past) (gen.Generator, awa
 	}
 	a.overdue = overdue
 	return gen.Seq(gen.Sleep(p.pause(past)), p.marked(past, overdue, p.spreadFrom(a.turn, past, again))), a
-}
-
-// confirm returns a round that repeats the reads, all of which were complete, or nil if they have been so for long enough.
-// It confirms neither reads that are only compared, nor those that only precede watches.
-func (r rereads) confirm(p Params, a awaited, past rounds.Past, reads []gen.Op) (gen.Generator, awaited) {
-	if a.complete++; a.complete == 1 {
-		a.completed = past.Now
-	}
-	if r.compares || r.revisions || reads == nil || a.complete == completeRounds || past.Now >= a.completed.Add(min(completeMax, p.CatchUpLimit/10)) {
-		return nil, a
-	}
-	a.turn++
-	for i := range reads {
-		reads[i] = catchup.With(reads[i], catchup.Confirms, true)
-		if r.converges && a.complete%reconnectEvery == 0 { // other models may promise something for each connection
-			reads[i] = catchup.With(reads[i], catchup.Reconnect, true)
-		}
-	}
-	return p.marked(past, a.overdue, p.spreadFrom(a.turn, past, reads)), a
 }
 
 // A finalRead is a request of the final phase, with each node's latest answer: a result or a refusal.

@@ -207,10 +207,15 @@ func isTestValue(value string) bool {
 type testCall struct{ asked, done gen.Op }
 
 // testCalls returns the completed test requests among the events of final operations.
-func testCalls(finals []gen.Op) (calls []testCall) {
+func testCalls(finals []gen.Op) []testCall {
 	tests, _ := splitTests(finals)
+	return callsIn(tests)
+}
+
+// callsIn returns the completed calls among the events, in the order of their ends.
+func callsIn(events []gen.Op) (calls []testCall) {
 	asked := map[histories.Process]gen.Op{}
-	for _, ev := range tests {
+	for _, ev := range events {
 		if ev.Type == histories.Invoke {
 			asked[ev.Process] = ev
 		} else {

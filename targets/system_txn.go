@@ -111,7 +111,7 @@ func longFork() Workload {
 		Requests:   []system.Request{registerTxnRequest},
 		Ops:        func(Params) gen.Generator { return gen.Map(nth, gen.Count("txn", 0)) },
 		LastWrites: lastWrites{objects: onNewKeys(create)}.generator,
-	}.isolated(txn.RWRegister, "prefix", rereads{compares: true}) // a record of each write would grow with the run
+	}.isolated(txn.RWRegister, "prefix", rereads{compares: true}).steady(kept) // a record of each write would grow with the run
 }
 
 // readsOf returns a transaction that reads n keys, beginning with first.

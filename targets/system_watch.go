@@ -65,7 +65,7 @@ func watches(serving int) Workload {
 		LastWrites: func(p Params) gen.Generator {
 			return rounds.After(lastRegisterWrites.generator(p), &watchCatchUp{start(p), false})
 		},
-	}.judged(object.Watch)
+	}.judged(object.Watch).steady(renewed)
 }
 
 // A watchRequest is the argument of a watch. Each member but After belongs to a variant.

@@ -240,13 +240,16 @@ func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {
 }
 
 func TestOneLuckyReadHidesNoReplica(t *testing.T) {
-	for _, c := range []struct{ workload, model string }{{"eventual-set", ""}, {"list-append", "serializable"}} {
-		for seed := range uint64(8) {
+	for _, c := range []struct{ workload, model, only string }{
+		{"eventual-set", "", ""}, {"list-append", "serializable", ""}, {"bank", "", ""}, {"long-fork", "", ""}, {"jobs", "", ""}, {"jobs", "exactly-once", ""},
+		{"idempotency", "", ""}, {"kafka", "", ""}, {"kafka-txn", "", ""}, {"watch", "", "read"}, {"watch", "", "watch"},
+	} {
+		for seed := range short.Rounds(uint64(8)) {
 			for _, stops := range []bool{false, true} {
 				s, r := subjectOf(behindOneAddress(), c.workload, c.model, seed+1), rand.New(rand.NewPCG(seed, 4))
 				s.Recovery = []time.Duration{0, 2 * time.Second}[seed%2]
-				b := behaviour{faultless: true, lag: 50 * time.Millisecond, replica: func(op histories.Op) string {
-					if returnsData(op) {
+				b := behaviour{faultless: true, lag: []time.Duration{50 * time.Millisecond, 1500 * time.Millisecond}[seed/2%2], replica: func(op histories.Op) string {
+					if returnsData(op) && (c.only == "" || op.F == c.only) {
 						return []string{"n1", "n2", "n3"}[r.IntN(3)]
 					}
 					return "n1"
@@ -257,7 +260,7 @@ func TestOneLuckyReadHidesNoReplica(t *testing.T) {
 				tr, w := s.prepare(t, b)
 				w.nodes, w.replicas["n2"], w.replicas["n3"] = []string{"n1", "n2", "n3"}, replica{}, replica{}
 				if o := perform(t, tr, w); (o.Verdict == checker.Valid) == stops {
-					t.Errorf("%s, a replica stops: %t: %v", c.workload, stops, o)
+					t.Errorf("%v, a replica stops: %t: %v", c, stops, o)
 				}
 			}
 		}

@@ -13,6 +13,8 @@ import (
 // A Plan decides the rounds. Of the load it keeps only a summary in its state S, so that its memory need not grow
 // with the run. Its functions must not change their arguments.
 type Plan[S any] struct {
+	// First has operations that precede the rounds, and count towards Past.Waited. It may be nil.
+	First gen.Generator
 	// Summarize returns the state after more events of the load. It may be nil.
 	Summarize func(state S, events []gen.Op) S
 	// Next returns the next round, or nil in the end, and the state for the round after that.
@@ -41,7 +43,7 @@ func (p Past) Completions() (done []gen.Op) {
 }
 
 // Generator returns the generator of the rounds. It must learn of all events from the start of the run.
-func (p Plan[S]) Generator() gen.Generator { return &planned[S]{plan: &p} }
+func (p Plan[S]) Generator() gen.Generator { return &planned[S]{plan: &p, round: p.First} }
 
 type planned[S any] struct {
 	plan    *Plan[S]
@@ -58,15 +60,15 @@ type planned[S any] struct {
 
 func (r *planned[S]) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	next := *r
+	if r.began == 0 && (r.plan.First != nil || ctx.AllFree()) {
+		next.began = ctx.Time
+	}
 	op, rest, at := gen.Ask(r.round, r.inRound(ctx))
 	if next.round = rest; op != nil || rest != nil || !ctx.AllFree() {
 		return op, &next, at
 	}
 	if !r.started {
 		return nil, nil, 0
-	}
-	if r.n == 0 {
-		next.began = ctx.Time
 	}
 	next.summarize()
 	finals := r.finals.Items()
