@@ -144,7 +144,7 @@ func TestOldConnectionsThatHangAreNoOutage(t *testing.T) {
 
 func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 	inShard := func(op histories.Op) bool {
-		return slices.ContainsFunc(kinds.Keys(op.F, op.Key, op.Value, false), func(key string) bool {
+		return slices.ContainsFunc(kinds.Keys(op.F, op.Key, op.Value, true), func(key string) bool {
 			n, _ := strconv.Atoi(strings.Trim(key, `"k`))
 			return n%4 == 1
 		})

@@ -58,7 +58,7 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 		if o.Undeclared && r.outcome == failed && h.Type(r.end) == histories.Fail { // the state of its key may call for that error
 			continue
 		}
-		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write && !r.unserved()) // a key that is only read may fail a transaction
+		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write)
 		byKind, byKey, ofKind[r.f] = append(byKind, use{r, []string{r.f}}), append(byKey, use{r, keys}), append(ofKind[r.f], use{r, keys})
 	}
 	name := func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) }
