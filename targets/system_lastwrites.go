@@ -24,6 +24,8 @@ type lastWrites struct {
 	perNode    int  // the least number of writes for each node; 0 means testsPerNode
 	overwrites bool // a write hides the one before, so a batch has at most one for each object
 	opaque     bool // a read does not show whether it includes a certain write, so it is never repeated
+	// rereads means that a read that lacks a write is repeated even if no lag is allowed, so that a stale one is not taken for a loss.
+	rereads bool
 	// revisions are the workload's other kinds of writes, which need a known state. Each changes the objects of an
 	// acknowledged batch once more, unless no such write has succeeded in the load.
 	revisions []revision
@@ -60,6 +62,7 @@ type writeTest struct {
 	failing   map[string]int // by key: the number of writes that have failed since its last acknowledged one
 	later     []testRequest
 	batchSize int
+	rereads   bool            // see lastWrites
 	revisions []revision      // those that the load has had
 	revising  [][]testRequest // the batches that still revise the latest writes
 	revised   bool            // the latest batch was one of them
@@ -110,6 +113,7 @@ func (l lastWrites) generator(p Params) gen.Generator {
 		},
 		Next: func(t writeTest, past rounds.Past) (gen.Generator, writeTest) {
 			if past.Rounds == 0 {
+				t.rereads = l.rereads
 				t.later, t.batchSize = l.requests(p, t.load, t.failing, past.Finals)
 				t.sender = testSender{refusals: writeRefusals, patience: stallLimit(p), spared: map[string]bool{}}
 				t.revisions = slices.DeleteFunc(slices.Clone(l.revisions), func(r revision) bool {
@@ -170,7 +174,7 @@ func (t *writeTest) next(p Params, past rounds.Past) (round gen.Generator) {
 		}
 	}
 	if past.Rounds > 0 {
-		reads, repeats := lastBatch(past.Finals).dueReads(p)
+		reads, repeats := lastBatch(past.Finals).dueReads(p, t.rereads)
 		unanswered := slices.ContainsFunc(past.Latest, func(ev gen.Op) bool { return ev.Type == histories.Fail || ev.Type == histories.Info })
 		switch {
 		case reads == nil:

@@ -52,11 +52,11 @@ func lastBatch(finals []gen.Op) (b batch) {
 // dueReads returns the reads that the batch still needs, and reports whether they include a repeated one.
 //
 // Each node reads each write, unless it leaves the key to another node. If the guarantee allows lag, it does so until
-// the write has arrived. A node that keeps failing is left to the recovery probe, unless its last result lacks something.
-func (b batch) dueReads(p Params) (reads []gen.Op, repeats bool) {
+// the write has arrived. With rereads, it otherwise tries a few times. A node that keeps failing is left to the recovery probe, unless its last result lacks something.
+func (b batch) dueReads(p Params, rereads bool) (reads []gen.Op, repeats bool) {
 	const attemptsMax = 8
 	lacking := map[requestAt]bool{}
-	if p.CatchUpLimit > 0 {
+	if p.CatchUpLimit > 0 || rereads {
 		for _, m := range b.misses() {
 			lacking[requestOf(b.readOf(m.write.asked), m.read.Node)] = true
 		}
@@ -84,7 +84,8 @@ func (b batch) dueReads(p Params) (reads []gen.Op, repeats bool) {
 		})
 		for _, node := range nodes {
 			at := requestOf(read, node)
-			if due := lacking[at] || !served[at] && attempts[at] < attemptsMax; due && !planned[at] && !(declines(node) && hasReader) {
+			due := lacking[at] && p.CatchUpLimit > 0 || (lacking[at] || !served[at]) && attempts[at] < attemptsMax
+			if due && !planned[at] && !(declines(node) && hasReader) {
 				read.Node, planned[at] = node, true
 				reads, repeats = append(reads, read), repeats || attempts[at] > 0
 			}

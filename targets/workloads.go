@@ -117,7 +117,7 @@ func Set(reads float64) Workload {
 		Ops:   func(Params) gen.Generator { return gen.Sets(reads) },
 		Menu:  WriteOrRead("add"),
 		Final: Asked(gen.Op{F: "read"}),
-		Grows: true, LastWrites: lastWrites{objects: onFirstKeys(storing("add"))}.generator,
+		Grows: true, LastWrites: lastWrites{objects: onFirstKeys(storing("add")), rereads: true}.generator,
 	}.withSeveralSets().judged(func() checker.Checker { return object.SetFull(object.SetFullOptions{Linearizable: true}) })
 }
 

@@ -400,3 +400,14 @@ func TestStoreThatFailsSomeTestRequestsIsValid(t *testing.T) {
 		}
 	})
 }
+
+// The recovery probe need not read each set again at each node.
+func TestALateTestWriteIsStaleAndNotLost(t *testing.T) {
+	for seed := range uint64(8) {
+		s := subjectOf(anySystem(), "set", "", seed+1)
+		s.Variants = []string{"several-sets"}
+		if o := s.run(t, behaviour{lag: 300 * time.Millisecond}); !o.has("stale") || o.has("lost") {
+			t.Error(o)
+		}
+	}
+}

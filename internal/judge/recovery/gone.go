@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
@@ -13,21 +12,14 @@ func saysGone(err string) bool {
 	return err == "object-gone" || strings.HasPrefix(err, "object-gone:")
 }
 
-// objectsOf returns the keys of all objects that op i uses.
-func objectsOf(h histories.History, i int) []string { return Objects(h, i, false) }
-
-// Objects returns the keys of the objects that op i uses: its own key, or those of its steps. With written, it leaves
-// out the steps that only read. The only object of a workload without keys is "".
-func Objects(h histories.History, i int, written bool) (keys []string) {
-	if value := h.Value(i); h.Key(i) == nil && len(value) > 1 && value[0] == '[' && value[1] == '[' {
-		jsontext.Elements(value, func(step []byte) {
-			if part, n := jsontext.Parts(step); n > 1 && !(written && kinds.ReadOnly(h.F(i), step)) {
-				keys = append(keys, string(part[1]))
-			}
-		})
-		return keys
+// objectsOf returns the keys of the objects that op i uses. With written, it leaves out those that it only reads.
+// The only object of a workload without keys is "".
+func objectsOf(h histories.History, i int, written bool) []string {
+	keys := kinds.Keys(h.F(i), h.Key(i), h.Value(i), written)
+	if len(keys) == 0 {
+		return []string{""}
 	}
-	return []string{string(h.Key(i))}
+	return keys
 }
 
 // A fate has what clients last heard of an object, as indices of completions.
@@ -51,7 +43,7 @@ func (j judge) lostObjects() (found bool) {
 	var keys []string
 	for c := range j.h.Spans() {
 		gone := c.End != histories.Never && j.h.Final(c.Begin) && saysGone(j.h.Error(c.End)) && !j.exempt(j.h.Node(c.Begin))
-		for _, key := range objectsOf(j.h, c.Begin) {
+		for _, key := range objectsOf(j.h, c.Begin, false) {
 			switch f := fates[key]; {
 			case c.Outcome == histories.OK && f == nil:
 				fates[key], keys = &fate{served: c.End}, append(keys, key)
@@ -71,7 +63,7 @@ func (j judge) lostObjects() (found bool) {
 			continue
 		}
 		object := "its object"
-		if len(objectsOf(j.h, j.h.Pair(f.last))) > 1 {
+		if len(objectsOf(j.h, j.h.Pair(f.last), false)) > 1 {
 			object = "one of its objects"
 		} else if key != "" {
 			object = "key " + strings.Trim(key, `"`)

@@ -42,7 +42,7 @@ func (j judge) unwritableKey(a *Account) string {
 		if !j.h.Final(c.Begin) || c.End == histories.Never || j.ReadOnly(j.h.At(c.Begin)) {
 			continue
 		}
-		for _, key := range Objects(j.h, c.Begin, true) {
+		for _, key := range objectsOf(j.h, c.Begin, true) {
 			in := scope{class: class{f: j.h.F(c.Begin)}, key: key}
 			if byKey[in] == nil {
 				byKey[in], order = &keyWrites{}, append(order, in)
@@ -92,10 +92,10 @@ func (j judge) readBack() (nodes map[string]bool) {
 	}
 	nodes = map[string]bool{}
 	for _, write := range written {
-		node, keys := j.h.Node(write.Begin), objectsOf(j.h, write.Begin)
+		node, keys := j.h.Node(write.Begin), objectsOf(j.h, write.Begin, false)
 		isWritten := func(key string) bool { return key == "" || slices.Contains(keys, key) || slices.Contains(keys, "") }
 		sees := func(c histories.Span) bool {
-			return c.End > write.End && slices.ContainsFunc(objectsOf(j.h, c.Begin), isWritten)
+			return c.End > write.End && slices.ContainsFunc(objectsOf(j.h, c.Begin, false), isWritten)
 		}
 		nodes[node] = nodes[node] || !needsRead || slices.ContainsFunc(followers, sees)
 	}
