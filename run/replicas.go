@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/judge/failover"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
 // probedReplicas returns the nodes that declare the probe system.Replica.
@@ -40,7 +41,9 @@ func (tr *Trial) surveys() bool {
 }
 
 func (tr *Trial) failoverOptions() failover.Options {
-	return failover.Options{Patience: tr.extendedPatience(), External: tr.Place.External}
+	_, builtin := realsystem.DatabaseOf(tr.System)
+	asks := builtin && realsystem.Surveyed(*tr.System) != nil
+	return failover.Options{Asks: asks, Patience: tr.extendedPatience(), External: tr.Place.External}
 }
 
 // serverAccount returns an empty account of the surveyed servers, or nil if there are none.

@@ -44,7 +44,8 @@ type confirmation struct {
 
 // suffices counts one more round, and reports whether there are enough.
 func (c *confirmation) suffices(p Params, now histories.Time) bool {
-	if c.complete++; c.complete == 1 {
+	c.complete++
+	if c.complete == 1 {
 		c.completed = now
 	}
 	c.turn++

@@ -223,7 +223,8 @@ func (s survey) sharedStreaks(failures []use, successes map[string][]histories.T
 		for _, u := range failures[first : last+1] {
 			st.unserved = append(st.unserved, *u.request)
 			for _, part := range u.parts {
-				if failed[part]++; failed[part] > failed[st.part] && resumed(part, st.from) > st.to {
+				failed[part]++
+				if failed[part] > failed[st.part] && resumed(part, st.from) > st.to {
 					st.part, st.resumed = part, resumed(part, st.from)
 				}
 			}

@@ -17,6 +17,8 @@ const missesMax = 3
 
 // Options describe a run.
 type Options struct {
+	// Asks means that a built-in client asks the servers. Otherwise a survey has only their addresses.
+	Asks bool
 	// Patience is the time to catch up, from the first final survey on.
 	Patience time.Duration
 	// External means that torture has not started the servers. They may then stay away.
@@ -173,14 +175,14 @@ func (a *Account) stateOf(s *server) state {
 	return stuck
 }
 
-// surveyed reports whether some server has told its role. Only a built-in client can ask for that.
+// surveyed reports whether some server has told its role.
 func (a *Account) surveyed() bool {
 	return slices.ContainsFunc(a.servers, func(s *server) bool { return s.answered })
 }
 
 // Done reports whether the run needs no further final survey. A nil Account needs none.
 func (a *Account) Done() bool {
-	if a == nil || !a.surveyed() {
+	if a == nil || !a.Asks {
 		return true
 	}
 	isAwaited := func(s *server) bool { return a.stateOf(s) == awaited }

@@ -21,7 +21,7 @@ func Checker(o Options) checker.Checker {
 		found := checker.Find(checker.Declaration{Name: "replicas", Kinds: kinds.Names("replicas"), Timely: []string{replicaStuck}, Records: true})
 		a := accountOf(h, o)
 		hindrance := a.hindrance(h)
-		if hindrance != "" && a.surveyed() && len(a.servers) > 1 {
+		if hindrance != "" && a.Asks && len(a.servers) > 1 {
 			found.Skipped("catch-up of replicas: " + hindrance)
 			return found.Result()
 		}
@@ -64,7 +64,7 @@ func (a *Account) hindrance(h histories.History) string {
 // judged returns the servers about whose data there is something to say. Without a built-in client, these are the absent ones.
 func (a *Account) judged() (all []*server) {
 	for _, s := range a.servers {
-		if a.absent[s.Node] || a.surveyed() && a.deadline > 0 && len(a.servers) > 1 {
+		if a.absent[s.Node] || a.Asks && a.deadline > 0 && len(a.servers) > 1 {
 			all = append(all, s)
 		}
 	}
@@ -84,7 +84,7 @@ func (a *Account) describe(s *server) string {
 	case unread:
 		return fmt.Sprintf("%s could not be compared with its primary (%.200s)", name, cmp.Or(s.Error, s.primary.Error))
 	case absent:
-		if a.surveyed() && !s.answered {
+		if a.Asks && !s.answered && !a.absent[s.Node] {
 			return fmt.Sprintf("%s has never told its role (%.200s)", name, s.Error)
 		}
 		return name + " has not returned"

@@ -96,6 +96,8 @@ func TestRedundancy(t *testing.T) {
 		{"is removed in a drill", false, []course{leader.then(2, down), current.then(2, primary(100, "all"))}, checker.Valid, "a has not returned", false},
 		{"stays down in a container", true, []course{leader, current.then(2, down)}, checker.Unknown, "b could not be compared with its primary (connection refused)", true},
 		{"returns late in a container", true, []course{leader, current.then(2, down).then(12, standby(100, "all"))}, checker.Valid, "data is at b", false},
+		{"answers only after the load", false, []course{always(down).then(5, primary(100, "all")), always(down).then(5, standby(50, "some"))}, checker.Invalid, "b stands still", true},
+		{"never answers", false, []course{leader, always(down)}, checker.Valid, "b has never told its role (connection refused)", false},
 		{"misses one survey", false, []course{leader, current.then(5, down).then(6, standby(100, "all"))}, checker.Valid, "data is at b", false},
 		{"has no primary in sight", false, []course{current, current}, checker.Valid, "b has no primary that torture can reach", false},
 		{"is deposed, and learns it late", false, []course{always(primary(60, "some")).then(9, standby(100, "all")), leader}, checker.Valid, "data is at a", false},
@@ -103,7 +105,7 @@ func TestRedundancy(t *testing.T) {
 		{"has the data of another shard", false, []course{inShard("x", primary(9, "all")), inShard("y", primary(9, "other")), inShard("y", standby(9, "all"))}, checker.Invalid, "the primary b has other", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			o := Options{Patience: patience, External: !c.started}
+			o := Options{Asks: true, Patience: patience, External: !c.started}
 			h := surveyed(t, o, c.servers...)
 			r := Checker(o).Check(t.Context(), h)
 			said := slices.Concat(r.Checked, r.Unchecked, []string{r.Why})
@@ -141,7 +143,7 @@ func TestSummary(t *testing.T) {
 			Summary{Before: []string{"a (x)"}, After: []string{"a (y)"}, Promotions: []Promotion{{"a (y)", at(2)}}},
 		},
 	} {
-		o := Options{Patience: patience, External: true}
+		o := Options{Asks: true, Patience: patience, External: true}
 		got, _ := Summarize(surveyed(t, o, c.servers...), checker.Result{}, o)
 		c.want.Start = noon
 		if got, want := string(histories.Encode(got)), string(histories.Encode(c.want)); got != want {

@@ -69,7 +69,8 @@ func Summarize(h histories.History, r checker.Result, o Options) (s Summary, ok 
 	}
 	s.Start = surveys[0].Clock.Add(-surveys[0].Began.Duration())
 	a := accountOf(h, o)
-	if s.ByWrites = !a.surveyed(); s.ByWrites {
+	s.ByWrites = !a.surveyed()
+	if s.ByWrites {
 		s.Before, s.After = a.writers(h)
 	} else {
 		s.followPrimaries(surveys)

@@ -78,7 +78,8 @@ func (d *drilled) watchAttendance(node string, a *attendance) {
 			d.setting.Say(fmt.Sprintf("drill: %s takes no connection, so the other nodes must serve without it. To wait longer for it, raise --recovery", d.address(node)))
 		}
 		a.absent.Store(absent)
-		if pause = period; absent {
+		pause = period
+		if absent {
 			pause = redialEvery
 		}
 	}

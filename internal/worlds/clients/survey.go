@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/replica"
 	"github.com/torture-harness/torture/internal/worlds/database"
+	"github.com/torture-harness/torture/internal/worlds/realsystem"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -17,15 +18,16 @@ const (
 	surveyEvery = time.Second
 	// finalPauseMin is the first pause between final surveys. It doubles up to surveyEvery.
 	finalPauseMin = 25 * time.Millisecond
-	// finalTimeout limits the reading of a server's data, unless clients wait longer.
-	finalTimeout = 10 * time.Second
+	// finalTimeout limits the reading of a server's data, and silentTimeout does so if it did not answer the survey before.
+	finalTimeout, silentTimeout = time.Minute, 10 * time.Second
 )
 
 // A Surveyor records the state of a system's servers throughout a run. It has one connection to each of them.
 type Surveyor struct {
-	group  *Group
-	now    func() histories.Time
-	record func(histories.Op)
+	group   *Group
+	now     func() histories.Time
+	record  func(histories.Op)
+	builtin bool // the clients are those of a database
 
 	posts []*post
 	goals map[string]uint64 // by shard: the latest position of its primary
@@ -40,17 +42,17 @@ type post struct {
 	advertised string // "": the node itself; else a server to which the node has led
 	client     system.Client
 	duplicate  bool // another post has the same server
+	answered   bool // in the latest survey
 }
 
-// Surveyor returns the surveyor of the servers of a database, or of the nodes of a system that already runs. It returns
-// nil if there are none. now returns the time of the history. Start must have succeeded.
+// Surveyor returns the surveyor of the nodes that realsystem.Surveyed names, or nil if there are none.
+// now returns the time of the history. Start must have succeeded.
 func (g *Group) Surveyor(now func() histories.Time, record func(histories.Op)) *Surveyor {
 	s := &Surveyor{group: g, now: now, record: record, goals: map[string]uint64{}, final: make(chan struct{})}
+	_, s.builtin = realsystem.DatabaseOf(&g.cfg.System)
 	s.beginFinal = sync.OnceFunc(func() { close(s.final) })
-	for _, n := range g.cfg.System.Nodes {
-		if n.Address != "" || n.Leader != nil && g.cfg.System.Database != "" {
-			s.posts = append(s.posts, &post{node: n})
-		}
+	for _, n := range realsystem.Surveyed(g.cfg.System) {
+		s.posts = append(s.posts, &post{node: n})
 	}
 	if s.posts == nil {
 		return nil
@@ -86,7 +88,7 @@ func (s *Surveyor) Run(ctx context.Context) {
 			s.record(survey.Op())
 			recorded = survey.Servers
 		}
-		if s.group.cfg.System.Database == "" {
+		if !s.builtin {
 			return
 		}
 		select {
@@ -94,7 +96,7 @@ func (s *Surveyor) Run(ctx context.Context) {
 			return
 		case <-begins:
 			pause, final, begins = finalPauseMin, true, nil
-		case <-time.After(pause):
+		case <-time.After(max(pause, (s.now() - survey.Began).Duration())): // reading much data must leave the servers time
 			pause = min(2*pause, surveyEvery)
 		}
 	}
@@ -146,13 +148,15 @@ func (s *Surveyor) addPosts(guide system.Node, addresses []string) {
 // ask returns what the server of p tells.
 func (s *Surveyor) ask(ctx context.Context, p *post, final bool) (seen database.Sighting) {
 	limit := surveyEvery
-	if final {
-		limit = max(finalTimeout, s.group.cfg.Timeout)
+	if final && p.answered {
+		limit = finalTimeout
+	} else if final {
+		limit = silentTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var err error
-	if p.client == nil && s.group.cfg.System.Database != "" {
+	if p.client == nil && s.builtin {
 		p.client, err = s.group.dial(ctx, p.node.Name)
 	}
 	if describer, ok := p.client.(database.Describer); ok && !p.duplicate {
@@ -161,7 +165,8 @@ func (s *Surveyor) ask(ctx context.Context, p *post, final bool) (seen database.
 	if err != nil {
 		seen.Error = err.Error()
 	}
-	if seen.Address = p.advertised; p.advertised == "" {
+	p.answered, seen.Address = seen.Role != "", p.advertised
+	if p.advertised == "" {
 		seen.Node, seen.Address = p.node.Name, p.node.Address
 	}
 	return seen

@@ -74,3 +74,14 @@ func withoutLogin(s system.System) system.System {
 	}
 	return s
 }
+
+// Surveyed returns the nodes of s that a run surveys: those that already run, or else the replicated servers of a database.
+func Surveyed(s system.System) (nodes []system.Node) {
+	_, builtin := DatabaseOf(&s)
+	for _, n := range s.Nodes {
+		if n.Address != "" || n.Leader != nil && builtin {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}

@@ -13,7 +13,8 @@ import (
 // Describe implements database.Describer. A Sentinel leads to its primary, that primary to its replicas, and a node
 // of a cluster to all others. Servers that torture has started are all nodes, so they lead nowhere.
 func (c *client) Describe(ctx context.Context, advertised string, withDigest bool) (seen database.Sighting, err error) {
-	if seen.Guide = c.follows && advertised == ""; seen.Guide {
+	seen.Guide = c.follows && advertised == ""
+	if seen.Guide {
 		primary, err := c.askSentinel(ctx, "")
 		if err == nil && !c.Disposable {
 			seen.Neighbours = []string{primary}
@@ -27,7 +28,8 @@ func (c *client) Describe(ctx context.Context, advertised string, withDigest boo
 	if err != nil {
 		return seen, brief(err)
 	}
-	if seen.Role = replica.Primary; l.isReplica() {
+	seen.Role = replica.Primary
+	if l.isReplica() {
 		seen.Role = replica.Replica
 	}
 	if l.askRole == nil { // a proxy hides its servers
@@ -74,7 +76,10 @@ var readers = map[string]command{
 // digest returns the digest of the run's keys at the server of l. It asks for the keys that clients have
 // written, since a scan would take as long as the user's data is large.
 func (c *client) digest(ctx context.Context, l *link) (string, error) {
-	const batch = 500
+	batch := 256
+	if c.Guard != nil && c.Guard.Padding > 0 { // the server has room for only so many large replies
+		batch = readersMax
+	}
 	var keys []string
 	for key := range c.written.Range {
 		keys = append(keys, key.(string))
