@@ -89,7 +89,7 @@ func newDrilled(w *world, c Commands, limit time.Duration, s run.Setting) (d *dr
 // perform implements Perform. After a failed injection, the run ends with the cure, so that the history has both commands.
 func (d *drilled) perform(ctx context.Context, op histories.Op) (histories.Op, error) {
 	if op.Process.Client() { // a node that does not answer is a result of the drill, which the test of recovery judges
-		return d.invoke(ctx, op), d.failure()
+		return d.send(ctx, op), d.failure()
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

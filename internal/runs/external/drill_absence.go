@@ -42,9 +42,9 @@ func (w *world) attendances(ctx context.Context) map[string]*attendance {
 	return all
 }
 
-// invoke performs a client's operation. An absent node leaves it to the others, as a replica does. So all rules
+// send performs a client's operation. An absent node leaves it to the others, as a replica does. So all rules
 // still demand that these serve each key, and have each write.
-func (d *drilled) invoke(ctx context.Context, op histories.Op) histories.Op {
+func (d *drilled) send(ctx context.Context, op histories.Op) histories.Op {
 	a := d.attendance[op.Node]
 	if a != nil && a.absent.Load() && d.somePresent() {
 		done, _ := system.Complete(op, nil, system.NotLeader)
