@@ -262,6 +262,13 @@ func TestOnlyEffectsEndAnOutageAndClientsBeginNone(t *testing.T) {
 			}
 			return scripted{node: []string{"n1", "n2"}[at/(20*ms)%2], f: "read"}
 		}, "writes"},
+		"hanging writes use up torture's connections": {func(at time.Duration) scripted {
+			c := scripted{f: map[bool]string{true: "write", false: "read"}[turn(at)]}
+			if during(at) {
+				c.err = outage.TooManyWaitingConnections
+			}
+			return c
+		}, "writes"},
 		"a client starts slowly": {func(at time.Duration) scripted {
 			switch {
 			case at == 2*second:

@@ -130,6 +130,8 @@ func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
 		return r, true
 	}
 	switch r.err = h.Error(i); {
+	case !r.write && (r.err == outage.TooManyConnections || r.err == outage.TooManyWaitingConnections):
+		return r, false
 	case r.err == string(system.NotLeader):
 		r.outcome = redirected
 	case typ == histories.Fail && o.Declares(r.f, r.err):

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -18,7 +19,7 @@ import (
 const SpareConnections = 32
 
 // ErrTooManyConnections is the error of an operation that got no connection, since the run has reached its limit at that server.
-const ErrTooManyConnections system.NoEffect = "too-many-connections"
+const ErrTooManyConnections system.NoEffect = outage.TooManyConnections
 
 // anyAddress stands for the addresses without a limit of their own.
 const anyAddress = ""

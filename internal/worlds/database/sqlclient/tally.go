@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/torture-harness/torture/internal/data/outage"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -23,7 +24,7 @@ const (
 // The errors of operations that the client has not sent, since the server keeps too many abandoned statements.
 const (
 	errBacklog      system.NoEffect = "too-many-waiting-writes"
-	errNoConnection system.NoEffect = "too-many-waiting-connections"
+	errNoConnection system.NoEffect = outage.TooManyWaitingConnections
 )
 
 // A tally counts the connections of a run at one address. It assumes that the server still keeps each
