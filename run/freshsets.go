@@ -56,7 +56,8 @@ func (f *freshSets) position(op gen.Op) (n int) {
 func (f *freshSets) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) {
 	next := *f
 	op, rest, at := f.g.Op(ctx.At(0))
-	if next.g = rest; op == nil {
+	next.g = rest
+	if op == nil {
 		return nil, &next, at
 	}
 	i := f.position(*op)
