@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/torture-harness/torture/docker/agent"
@@ -301,6 +302,8 @@ func checkUnreachable(ctx context.Context, m *cluster.Member, inForce bool) []ne
 			got = "answers"
 		case seen:
 			got = "no answer"
+		case errors.Is(err, syscall.ECONNREFUSED): // packets pass, although the server does not listen
+			got = "refuses connections"
 		default: // the node itself fails
 			got, seen = err.Error(), !inForce
 		}
