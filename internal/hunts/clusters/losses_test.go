@@ -83,3 +83,12 @@ func TestWhichFailoversCountAsTested(t *testing.T) {
 		}
 	}
 }
+
+// Two leads aim at a lossy failover, each with its own kind of fault.
+func TestFoundFailoverIsNotUntried(t *testing.T) {
+	q := NewQueue(planOfDatabase(t, 3), shareFrom(0))
+	q.Done(hunt.Seed{Seed: q.Next(), Verdict: checker.Invalid, Symptoms: []hunt.Symptom{{Anomaly: "lost", Faults: []string{"partition"}}}}, nil)
+	if lacked := q.Coverage().Lacked; slices.Contains(lacked, workload.LossyFailover.Name()) {
+		t.Errorf("the hunt lists %q as untested", lacked)
+	}
+}

@@ -257,8 +257,8 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 }
 
 // Coverage returns what the runs have tested so far. It divides the defects of the leads into those that some run has
-// exposed, and the others. A defect that no run has exposed is in neither list if an anomaly has followed its kind of
-// fault: that find may be the defect.
+// exposed, and the others. A defect that no run has exposed is in neither list if an anomaly has followed one of its kinds of
+// faults: that find may be the defect.
 func (q *Queue) Coverage() (c hunts.Coverage) {
 	c.Reached.Add(q.reached)
 	c.VariantsLacking, c.NeverRan = slices.Clone(q.variantsLacking), slices.Clone(q.untried)
@@ -268,7 +268,7 @@ func (q *Queue) Coverage() (c hunts.Coverage) {
 			list := &c.Lacked
 			if q.exposed[d] {
 				list = &c.Had
-			} else if q.harmful[l.needs] {
+			} else if q.mayHaveFound(d) {
 				continue
 			}
 			if slices.Contains(*list, d.Name()) {
@@ -280,6 +280,11 @@ func (q *Queue) Coverage() (c hunts.Coverage) {
 		}
 	}
 	return c
+}
+
+// mayHaveFound reports whether an anomaly has followed a kind of fault that some lead needs for the defect d.
+func (q *Queue) mayHaveFound(d workload.Defect) bool {
+	return slices.ContainsFunc(q.plan.leads, func(l lead) bool { return q.harmful[l.needs] && slices.Contains(l.defects(), d) })
 }
 
 // overlooks reports whether the hunt has had runs, and none of their checkers would notice the defect d.
