@@ -1,15 +1,18 @@
 package run
 
 import (
+	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/faults/drill"
 	"github.com/torture-harness/torture/internal/workloads/canary"
 	"github.com/torture-harness/torture/internal/workloads/relief"
 	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -27,7 +30,8 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 		work = canaries.Follow(work)
 	}
 	if tr.relief() != nil && m.MaxOutage != nil {
-		work = relief.FollowUp(work, *m.MaxOutage, tr.requestOptions().Declares)
+		writesOnce := slices.Contains(m.Variants, variant.WriteOnce) || workload.Of("", m.Workload).WritesOnce
+		work = relief.FollowUp(work, *m.MaxOutage, relief.Workload{Declares: tr.requestOptions().Declares, WritesOnce: writesOnce})
 	}
 	switch {
 	case len(m.Load) > 0:

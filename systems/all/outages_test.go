@@ -12,6 +12,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -152,7 +153,12 @@ func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 	for _, c := range []struct {
 		workload, keys, f string
 		rate              float64
-	}{{"register", "uniform:16", "write", 30}, {"cas", "", "cas", 50}, {"bank", "", "transfer", 30}, {"list-append", "", "txn", 50}, {"rw-register", "", "txn", 100}} {
+		variants          []string
+	}{
+		{"register", "uniform:16", "write", 30, nil}, {"cas", "", "cas", 50, nil}, {"bank", "", "transfer", 30, nil}, {"list-append", "", "txn", 50, nil},
+		{"rw-register", "", "txn", 100, nil}, {"long-fork", "", "txn", 50, nil}, {"register", "", "write", 50, []string{"write-once"}},
+		{"register", "", "write", 50, []string{"many-keys"}},
+	} {
 		for seed := range short.Rounds(uint64(20)) {
 			r := rand.New(rand.NewPCG(seed, 5))
 			for name, store := range map[string]struct {
@@ -163,26 +169,44 @@ func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 				"flaky": {3 * time.Second, func(histories.Op) bool { return r.IntN(5) == 0 }},
 			} {
 				s := subjectOf(anySystem(), c.workload, "", seed+1)
-				s.Keys, s.Rate, s.Clients = c.keys, c.rate, 3
+				s.Keys, s.Rate, s.Clients, s.Variants = c.keys, c.rate, 3, c.variants
 				o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "read-only", func(op histories.Op) bool {
 					since := op.Time.Duration() - 2*time.Second
 					return op.F == c.f && !gen.ReadOnly(op) && 0 < since && since < store.length && store.fails(op)
 				})})
 				if (o.Verdict == checker.Valid) == (name == "long") {
-					t.Errorf("%s, %s: %v", c.workload, name, o)
+					t.Errorf("%v, %s: %v", c, name, o)
 				}
 			}
 		}
 	}
 }
 
+func TestOutageOfLargeWritesIsFound(t *testing.T) {
+	for seed := range short.Rounds(uint64(20)) {
+		for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
+			s := subjectOf(anySystem(), "register", "", seed+1)
+			s.Rate, s.Clients, s.Variants = 100, 3, []string{variant.LargeValues}
+			o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "no space", func(op histories.Op) bool {
+				since := op.Time.Duration() - 2*time.Second
+				return 0 < since && since < length && len(op.Value) > 1000
+			})})
+			if o.has("long-outage") != long {
+				t.Errorf("for %v: %v", length, o)
+			}
+		}
+	}
+}
+
 func TestMessagesThatAreWithheldAreAnOutage(t *testing.T) {
-	for _, workload := range []string{"queue", "kafka", "kafka-txn"} {
+	for _, workload := range []string{"queue", "kafka", "kafka-txn", "watch"} {
 		for _, length := range []time.Duration{500 * time.Millisecond, 3 * time.Second} {
 			withholding := func(tx *transaction, op histories.Op) any {
 				switch since := tx.now.Duration() - 2*time.Second; {
-				case since < 0 || since > length || op.F == "enqueue":
+				case since < 0 || since > length || op.F == "enqueue" || op.F == "write" || op.F == "read":
 					return services[workload](tx, op)
+				case op.F == "watch":
+					return raw("[]")
 				case op.F == "dequeue":
 					return raw("null")
 				}

@@ -22,6 +22,9 @@ const (
 // CompactBefore is the request that the variant Compactions adds.
 const CompactBefore = "compact-before"
 
+// SizesField is the field of an invocation that lists the sizes of its values under LargeValues. 0 means no padding.
+const SizesField = "sizes"
+
 // A Variant is a row of the table. Each workload names the variants that it offers.
 type Variant struct {
 	Name, Doc string

@@ -12,13 +12,15 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
-// This file finds partial outages. A part is one kind of operation, one key, or both. Each gets few requests, so a system
-// that fails at random also has parts with several failures in a row. Such a streak is an outage only if the failures
-// of its period stick to certain parts.
+// This file finds partial outages. A part is one kind of operation, one key, or both, or the writes from some size on.
+// Each gets few requests, so a system that fails at random also has parts with several failures in a row. Such a streak
+// is an outage only if the failures of its period stick to certain parts.
 
 const (
 	// oddsMin are the least odds against chance for a partial outage. From oddsInDoubt on, one that would exceed the
@@ -29,6 +31,8 @@ const (
 	triesMax = 8
 	// The load has moved on to other keys if a key gets no request for retiredGaps times their mean distance.
 	retiredGaps = 5
+	// mostFailShare is the least share of failures beside total outages that only result from an outage of most parts.
+	mostFailShare = 1.0 / 3
 )
 
 // A use is a request with the names of its parts.
@@ -51,7 +55,7 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 	if first < 0 || !slices.ContainsFunc(requests, request.unserved) {
 		return nil
 	}
-	var byKind, byKey []use
+	var byKind, byKey, bySize []use
 	ofKind := map[string][]use{}
 	for i := first; i < len(requests); i++ {
 		r := &requests[i]
@@ -60,6 +64,9 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 		}
 		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write)
 		byKind, byKey, ofKind[r.f] = append(byKind, use{r, []string{r.f}}), append(byKey, use{r, keys}), append(ofKind[r.f], use{r, keys})
+		if r.write {
+			bySize = append(bySize, use{r, sizesReached(h, r.begin)})
+		}
 	}
 	name := func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) }
 	all := slices.Clone(total)
@@ -68,7 +75,21 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 	for _, f := range slices.Sorted(maps.Keys(ofKind)) {
 		all = surveyOf(ofKind[f], total, odds).outages(all, shortest, func(key string) string { return f + " of " + name(key) })
 	}
+	all = surveyOf(bySize, total, odds).outages(all, shortest, func(size string) string { return "values from " + size + " bytes on" })
 	return all[len(total):]
+}
+
+// sizesReached returns each power of two that the size of some padded value of the invocation i reaches.
+func sizesReached(h histories.History, i int) (powers []string) {
+	largest := int64(0)
+	jsontext.Elements(h.Ext(i, variant.SizesField), func(size []byte) {
+		n, _ := jsontext.Integer(size)
+		largest = max(largest, n)
+	})
+	for exponent := range bits.Len64(uint64(largest)) {
+		powers = append(powers, fmt.Sprint(int64(1)<<exponent))
+	}
+	return powers
 }
 
 // A survey has the requests of a run, divided into parts in one way.
@@ -245,18 +266,43 @@ func (s survey) missedLeader(st streak) bool {
 }
 
 // prove returns partsOut for the first choice of requests with a result. A shard often fails both reads and writes, and
-// then has more evidence in both. An outage of all parts blurs the evidence, unless it only results from that of most.
+// then has more evidence in both. The requests during a total outage prove nothing, since the keys of that time all
+// fail. They count only if many others fail too, as the total outage may then result from that of most parts.
 func (s survey) prove(st streak) int {
 	sameClass := func(u use) bool { return u.write == st.unserved[0].write }
 	outsideTotal := func(u use) bool { return !s.total[u.write].Contains(u.began) }
-	for _, selects := range []func(use) bool{
-		sameClass, func(use) bool { return true }, func(u use) bool { return sameClass(u) && outsideTotal(u) }, outsideTotal,
-	} {
+	choices := []func(use) bool{func(u use) bool { return sameClass(u) && outsideTotal(u) }, outsideTotal}
+	if s.mostFail(st) {
+		choices = append([]func(use) bool{sameClass, func(use) bool { return true }}, choices...)
+	}
+	for _, selects := range choices {
 		if out := s.partsOut(st, selects); out > 0 {
 			return out
 		}
 	}
 	return 0
+}
+
+// mostFail reports whether many requests of a streak's period fail beside the total outages. Each
+// return of such an outage counts as a failure, since it has absorbed the adjacent ones.
+func (s survey) mostFail(st streak) bool {
+	write := st.unserved[0].write
+	var beside share
+	for _, u := range s.during(st) {
+		if u.write == write && !s.total[write].Contains(u.began) && (u.outcome == succeeded || u.outcome == failed) {
+			beside.add(u.unserved())
+		}
+	}
+	outages := slices.DeleteFunc(slices.Clone(s.total[write]), func(p timeline.Period[histories.Time]) bool { return p.To < st.from || p.From > st.to })
+	return len(outages) > 0 && beside.some+float64(len(outages)-1) >= beside.all*mostFailShare
+}
+
+// during returns the requests that began during a streak.
+func (s survey) during(st streak) []use {
+	startOf := func(t histories.Time) int {
+		return sort.Search(len(s.uses), func(i int) bool { return s.uses[i].began >= t })
+	}
+	return s.uses[startOf(st.from):startOf(st.to+1)]
 }
 
 // partsOut returns the number of parts that were out during a streak, or 0 if chance may explain it. It reads the
@@ -266,10 +312,7 @@ func (s survey) prove(st streak) int {
 //   - One rate of failures for the unserved parts and another for the rest fit far better than a common rate. This
 //     likelihood-ratio test charges for the choice of the parts, so that keys with a single request prove nothing.
 func (s survey) partsOut(st streak, selects func(use) bool) int {
-	startOf := func(t histories.Time) int {
-		return sort.Search(len(s.uses), func(i int) bool { return s.uses[i].began >= t })
-	}
-	period := s.uses[startOf(st.from):startOf(st.to+1)]
+	period := s.during(st)
 	serving, served := map[server]bool{}, map[string]bool{}
 	for _, u := range period {
 		if selects(u) && u.outcome == succeeded && (!u.slow || u.ended < st.to) {

@@ -173,3 +173,27 @@ func TestRequestsThatMissTheLeaderOfAKeyAreNoOutage(t *testing.T) {
 		}
 	}
 }
+
+// The keys that are in use during a total outage get no success, since the load moves on to others.
+func TestTotalOutagesMakeNoPartialOne(t *testing.T) {
+	twice := func(c call) bool { return c.in(3*second, 5*second) || c.in(6*second, 10*second) }
+	for name, s := range map[string]store{
+		"all nodes serve": failing("starting", twice),
+		"one node leads":  failing("not-leader", func(c call) bool { return twice(c) || c.node != map[bool]string{true: "n1", false: "n2"}[c.at < 6*second] }),
+	} {
+		for seed := range short.Rounds(uint64(60)) {
+			requests := 0
+			pick := func(r *rand.Rand) int {
+				requests++
+				if r.IntN(50) == 0 { // a late request for an old key
+					return r.IntN(requests/16 + 1)
+				}
+				return requests/16 + r.IntN(4)
+			}
+			h := scene{three, 100, 14 * second, s, nil}.historyOf(t, seed, []string{"read", "write"}, pick)
+			if r := judge(Limit(options, 4500*ms, outage.Needs{}), h); r.Verdict != checker.Valid {
+				t.Errorf("%s, seed %d: got %v", name, seed, Outages(h, options, nil))
+			}
+		}
+	}
+}

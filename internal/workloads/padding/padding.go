@@ -29,9 +29,6 @@ const sizeMin, sizeMax = 32, 64 << 10
 // messages, and the names of steps and fields.
 var shortName = regexp.MustCompile(fmt.Sprintf(`^"[^:\\]{1,%d}"$`, sizeMin-1))
 
-// sizesField is the field of an invocation that lists the sizes of its values. 0 means no padding.
-const sizesField = "sizes"
-
 // InEffect reports whether values are padded, given the run's requests and the variants that its client supports.
 func InEffect(requests []system.Request, supports []string) bool {
 	ofVariant := func(r system.Request) bool { return r.Variant == variant.LargeValues }
@@ -41,7 +38,7 @@ func InEffect(requests []system.Request, supports []string) bool {
 // Pad returns the argument of op, with its values padded to the sizes that Sized has chosen.
 func (l *Ledger) Pad(op histories.Op) json.RawMessage {
 	var sizes []int
-	if json.Unmarshal(op.Ext[sizesField], &sizes) != nil {
+	if json.Unmarshal(op.Ext[variant.SizesField], &sizes) != nil {
 		return op.Value
 	}
 	i := -1

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
+	"github.com/torture-harness/torture/internal/data/variant"
 )
 
 func withSizes(f, value, sizes string) gen.Op {
-	return gen.Op{F: f, Value: []byte(value), Ext: map[string]json.RawMessage{sizesField: []byte(sizes)}}
+	return gen.Op{F: f, Value: []byte(value), Ext: map[string]json.RawMessage{variant.SizesField: []byte(sizes)}}
 }
 
 func TestUnpadUndoesPad(t *testing.T) {

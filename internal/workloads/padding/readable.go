@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/data/variant"
 )
 
 // chanceMax is the greatest probability at which bad luck is ruled out.
@@ -63,7 +64,7 @@ func askedValues(h histories.History) []*stored {
 			e := entry{key, jsontext.Text(h.Value(asked))}
 			if byEntry[e] == nil {
 				var sizes [1]int
-				_ = json.Unmarshal(h.Ext(asked, sizesField), &sizes) // a small value has no size
+				_ = json.Unmarshal(h.Ext(asked, variant.SizesField), &sizes) // a small value has no size
 				byEntry[e] = &stored{size: sizes[0]}
 				all = append(all, byEntry[e])
 			}

@@ -9,6 +9,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/variant"
 )
 
 // The limits of the expected padding, if each operation has one value. torture's disks live in memory,
@@ -41,7 +42,7 @@ func Sized(g gen.Generator, seed uint64, rate float64, limit time.Duration) gen.
 			return value
 		})
 		if slices.ContainsFunc(sizes, possible) {
-			ext := map[string]json.RawMessage{sizesField: histories.Encode(sizes)}
+			ext := map[string]json.RawMessage{variant.SizesField: histories.Encode(sizes)}
 			maps.Copy(ext, op.Ext)
 			op.Ext = ext
 		}

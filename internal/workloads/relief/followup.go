@@ -1,11 +1,13 @@
 package relief
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/system"
 )
@@ -14,24 +16,33 @@ const (
 	// followUps is the greatest number of searches for a follow-up within the limit of an outage.
 	followUps = 20
 	// A search has up to drawsMax draws, so pauseMin limits its cost. After missesMax searches in vain, the load has left the key.
-	drawsMax, pauseMin, missesMax = 256, 50 * time.Millisecond, 50
+	drawsMax, pauseMin, missesMax = 1024, 50 * time.Millisecond, 50
 )
 
 // FollowUp returns load with more requests like one that has failed, until one is answered for its key. For comparison, they go to
 // that key and to others in turn. A small shard otherwise gets too few requests to tell its outage from chance. A follow-up is
 // another random draw of the load's next operation, so the load might have sent it anyway.
-// declares reports whether an error is a right answer to the operation f.
-func FollowUp(load gen.Generator, limit time.Duration, declares func(f, err string) bool) gen.Generator {
-	return &follower{load: load, pause: max(pauseMin, limit/followUps), declares: declares}
+func FollowUp(load gen.Generator, limit time.Duration, w Workload) gen.Generator {
+	return &follower{load: load, pause: max(pauseMin, limit/followUps), Workload: w}
+}
+
+// A Workload has what FollowUp must know of its load.
+type Workload struct {
+	// Declares reports whether an error is a right answer to the operation f.
+	Declares func(f, err string) bool
+	// WritesOnce means that each write has one new key and a unique value. So no draw has the key of a failed write.
+	// A follow-up then gets that key, as long as no write to it may have taken effect.
+	WritesOnce bool
 }
 
 type follower struct {
-	load     gen.Generator
-	pause    time.Duration
-	declares func(f, err string) bool
+	Workload
+	load  gen.Generator
+	pause time.Duration
 
 	failed gen.Op
 	keys   []string // those of failed for which no such request was answered since
+	vacant bool     // under WritesOnce: failed is a write, and all writes to its key have certainly failed
 	misses int      // searches in a row in which no draw was a follow-up
 
 	due       histories.Time
@@ -55,6 +66,9 @@ func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 		next.due, next.misses = ctx.Time.Add(f.pause), f.misses+1
 		for draw := range uint64(drawsMax) {
 			other, rest, _ := gen.Ask(f.load, ctx.At(draw))
+			if other != nil && f.resembles(*other) && f.vacant && !f.elsewhere {
+				other = new(withKey(*other, f.keys[0]))
+			}
 			if other != nil && f.resembles(*other) && f.elsewhere == (len(f.without(*other, false)) == len(f.keys)) {
 				next.load, next.misses, next.elsewhere = rest, 0, !f.elsewhere
 				next.rested, next.waiting, next.sender = false, true, other.Process
@@ -70,6 +84,18 @@ func (f *follower) resembles(op gen.Op) bool {
 	return op.F == f.failed.F && gen.ReadOnly(op) == gen.ReadOnly(f.failed)
 }
 
+// withKey returns a write of one key, or a transaction with one such step, for another key.
+func withKey(write gen.Op, key string) gen.Op {
+	if write.Key != nil {
+		write.Key = []byte(key)
+		return write
+	}
+	steps, _ := jsontext.Parts(write.Value)
+	step, _ := jsontext.Parts(steps[0])
+	write.Value = fmt.Appendf(nil, "[[%s,%s,%s]]", step[0], key, step[2])
+	return write
+}
+
 // without returns f.keys without those that op names, or that it writes.
 func (f *follower) without(op gen.Op, written bool) []string {
 	named := kinds.Keys(op.F, op.Key, op.Value, written)
@@ -83,12 +109,14 @@ func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		return &next
 	}
 	next.waiting = f.waiting && ev.Process != f.sender
-	switch answered := ev.Type == histories.OK || f.declares(ev.F, ev.Error); {
+	next.vacant = f.vacant && (ev.Type != histories.Info || len(f.without(ev, true)) == len(f.keys))
+	switch answered := ev.Type == histories.OK || f.Declares(ev.F, ev.Error); {
 	case answered && len(f.keys) > 0 && f.resembles(ev):
 		next.keys = f.without(ev, !gen.ReadOnly(ev))
 	case answered, ev.Error == string(system.NotLeader):
 	case len(f.keys) == 0 || f.misses > 0:
 		next.failed, next.keys, next.misses = ev, kinds.Keys(ev.F, ev.Key, ev.Value, false), 0
+		next.vacant = f.WritesOnce && ev.Type == histories.Fail && !gen.ReadOnly(ev)
 	case f.resembles(ev): // only a success is of use for the comparison
 		next.elsewhere = true
 	}

@@ -21,6 +21,8 @@ type Traits struct {
 	Registers bool
 	// FreshKeys means that it replaces its keys during a run, so that its clients accept any key.
 	FreshKeys bool
+	// WritesOnce means that each of its writes has one new key and a unique value.
+	WritesOnce bool
 	// ManyClients means that the work of its default checker grows slowly with the number of clients.
 	ManyClients bool
 	// Consumes means that reading takes the elements away, so a late one can come out when the load resumes.

@@ -54,7 +54,8 @@ var workloads = map[string]Traits{
 		Immediate: true, Stale: true, shows: allSymptoms, access: txnAccess, adapt: adaptToIsolation,
 		defects: []Defect{longForks}, footprint: txnFootprint,
 		checkerOf: rwRegisterChecker, Cost: Cost{700, 400},
-		Files: Files{Checker: "rw-register", Model: "prefix", Guesses: "long-fork", Weaker: itsModel, Stricter: itsModel},
+		WritesOnce: true,
+		Files:      Files{Checker: "rw-register", Model: "prefix", Guesses: "long-fork", Weaker: itsModel, Stricter: itsModel},
 	},
 	"bank": {
 		Immediate: true, Stale: true, beyond: anyLoss + " (they keep the total: --workload set)",
