@@ -51,6 +51,13 @@ func (fs *firstStarts) survey(ctx context.Context) {
 	}
 }
 
+// CrashesFirstStarts reports whether a fault may now erase all nodes, and crash them in their first start.
+func (w *World) CrashesFirstStarts() bool {
+	w.firstStarts.mu.Lock()
+	defer w.firstStarts.mu.Unlock()
+	return w.firstStarts.refusal == nil
+}
+
 // admit passes op, an injection or a cure, to begin, unless it conflicts with a first start.
 // An erasure is refused after any operation or other fault, so that a schedule cannot erase acknowledged writes.
 func (fs *firstStarts) admit(op histories.Op, begin func(histories.Op) (nemesis.Fault, error)) (nemesis.Fault, error) {

@@ -24,6 +24,8 @@ type progress struct {
 	oks  int // successful operations
 	open int // operations in progress; only with Pace.Dependencies
 
+	proven, unproven []string // the kinds of completed operations with a success, and without one; never modified
+
 	lastOK         histories.Time // time of the last successful operation
 	gapFrom, gapTo histories.Time // the last period of slowMin or more between two of them
 }
@@ -37,6 +39,22 @@ func (p progress) unserved(from, now histories.Time) time.Duration {
 
 // workEnd returns the time at which clients stop.
 func (s *schedule) workEnd() histories.Time { return s.end.Add(-s.rules.pace.Quiet) }
+
+// noteKind returns s after the completion ev of a client's operation, with its kind among the proven or unproven ones.
+func (s *schedule) noteKind(ev gen.Op) *schedule {
+	if s.rules.pace == nil || slices.Contains(s.progress.proven, ev.F) {
+		return s
+	}
+	next := *s
+	p := &next.progress
+	p.unproven = slices.DeleteFunc(slices.Clone(p.unproven), func(f string) bool { return f == ev.F })
+	if ev.Type == histories.OK {
+		p.proven = append(slices.Clip(p.proven), ev.F)
+	} else {
+		p.unproven = append(p.unproven, ev.F)
+	}
+	return &next
+}
 
 // noteSuccess returns s after the successful completion ev of a client's operation.
 func (s *schedule) noteSuccess(ev gen.Op) *schedule {

@@ -11,7 +11,7 @@ import (
 // Pace adapts a schedule to a cluster that runs in real time. There a run is too costly to
 // repeat often, so each one must test something. A paced schedule differs in five ways:
 //
-//   - With Serving, the first fault waits until some operations have succeeded.
+//   - With Serving, the first fault waits until some operations of each kind have succeeded.
 //   - If it has many kinds of faults, they take turns.
 //   - After a cure, most faults that keep nodes from answering wait until an operation has
 //     succeeded. After a long outage, all of them wait, and for longer.
@@ -19,10 +19,12 @@ import (
 //   - It may go on after its time limit, with the kinds under which too few operations have
 //     succeeded.
 type Pace struct {
-	// Patience is the longest wait for successful operations at the start, and after a cure.
+	// Patience is the longest wait for successful operations at the start, and after a cure before the time limit.
 	Patience time.Duration
 	// Overtime is the longest time for which the schedule goes on after Plan.TimeLimit.
 	Overtime time.Duration
+	// LeavesAim means that the faults in overtime are mild even if Plan.Aim selects their victims.
+	LeavesAim bool
 	// Enough is the number of operations that should succeed in all, if the kinds take turns. With
 	// fewer, the schedule goes on too.
 	Enough int
@@ -60,14 +62,14 @@ const warmUpShare = 4
 
 // warmUpEnd returns the time until which faults wait for the first operations, or 0 if they do not
 // wait. A fault that strikes a real system before its first write tests nothing, and the restart
-// may take the rest of the run.
+// may take the rest of the run. So they also wait for each kind of operation that has only failed so far.
 func (s *schedule) warmUpEnd() histories.Time {
 	r := s.rules
 	wanted := max(1, r.minOps)
 	if r.pace.Dependencies != nil {
 		wanted = max(wanted, baselineOps)
 	}
-	if r.pace.Serving == nil || s.progress.oks >= wanted {
+	if r.pace.Serving == nil || s.progress.oks >= wanted && len(s.progress.unproven) == 0 {
 		return 0
 	}
 	if r.limit == 0 {
@@ -149,7 +151,16 @@ func (s *schedule) waitsForService(ctx gen.Context, i int) bool {
 
 // recovers reports whether a fault of kind k would disturb the recovery of the cluster after a cure.
 func (s *schedule) recovers(ctx gen.Context, k Kind) bool {
-	return k.Disabling() && ctx.Time < max(s.recovery.until, s.recovery.respiteTo)
+	return k.Disabling() && ctx.Time < s.recoveryEnd()
+}
+
+// recoveryEnd returns the time until which disabling faults wait after a cure. In overtime they wait until the cluster
+// serves, since each of them might set a slow recovery back to its start.
+func (s *schedule) recoveryEnd() histories.Time {
+	if s.overtime == inOvertime && s.recovery.since > 0 {
+		return s.end
+	}
+	return max(s.recovery.until, s.recovery.respiteTo)
 }
 
 // owesService reports whether even a follow-up or a triggered fault of kind i waits until the
@@ -176,7 +187,7 @@ func (s *schedule) earliest(ctx gen.Context, i int) (at histories.Time, ok bool)
 	case s.rules.pace == nil:
 		return l.due, true
 	case s.waitsForService(ctx, i):
-		return max(l.due, s.recovery.until, s.recovery.respiteTo), true
+		return max(l.due, s.recoveryEnd()), true
 	}
 	return max(l.due, s.warmUpEnd()), true
 }

@@ -311,6 +311,67 @@ func TestOvertime(t *testing.T) {
 	}
 }
 
+// Each fault sets the recovery back to its start, and it takes longer than Pace.Patience.
+func TestOvertimeWaitsForASlowRecovery(t *testing.T) {
+	const recovery = 25 * time.Second
+	for seed := range short.Rounds(uint64(10)) {
+		p := pacedPlan(1, Power)
+		p.MinOps, p.TimeLimit, p.Pace.Overtime, p.Pace.Serving, p.Budget = 20, 20*time.Second, 40*time.Second, p.Nodes, must(ParseBudget("all", p.Cluster))
+		r := newPacedRun(t, seed, p)
+		var struck histories.Time
+		servedAgain := 0
+		r.serves = func(now histories.Time) bool {
+			if r.under(Power) {
+				struck = now
+			}
+			recovered := struck > 0 && now >= struck.Add(recovery)
+			if recovered {
+				servedAgain++
+			}
+			return struck == 0 || recovered
+		}
+		if r.play(); servedAgain < p.MinOps {
+			t.Errorf("seed %d: %d operations have succeeded after a fault", seed, servedAgain)
+		}
+	}
+}
+
+// Nothing succeeds while n1 is paused, as with a primary whose lease outlasts each fault.
+func TestOvertimeLeavesOnlyADrawnAim(t *testing.T) {
+	for _, leavesAim := range []bool{false, true} {
+		p := pacedPlan(3, Pause)
+		p.MinOps, p.Pace.Overtime, p.Pace.LeavesAim, p.Aim = 20, 2*time.Minute, leavesAim, must(ParseAim("pause=n1", p.Cluster))
+		r := newPacedRun(t, 1, p)
+		r.serves = func(histories.Time) bool {
+			return !slices.ContainsFunc(r.inForce, func(f Fault) bool { return f.Targets[0] == "n1" })
+		}
+		all, _ := r.play()
+		i := slices.IndexFunc(all, func(l lease) bool { return l.Targets[0] != "n1" })
+		if (i >= 0) != leavesAim || i >= 0 && all[i].from < p.TimeLimit {
+			t.Errorf("the schedule may leave its aim: %t: got %v", leavesAim, all)
+		}
+	}
+}
+
+func TestFirstFaultWaitsForEachKindOfOperation(t *testing.T) {
+	const swapsFrom = 6 * time.Second
+	p := pacedPlan(3, Loss, Power)
+	p.MinOps, p.Interval, p.Pace.Serving = 20, 500*time.Millisecond, p.Nodes
+	r := newPacedRun(t, 1, p)
+	r.outcome = func(_ *rand.Rand, op histories.Op) histories.Type {
+		if op.F == "cas" && op.Time.Duration() < swapsFrom {
+			return histories.Fail
+		}
+		return histories.OK
+	}
+	work := gen.Clients(gen.Mix(gen.Repeat(gen.Of(gen.Op{F: "read"})), gen.Repeat(gen.Of(gen.Op{F: "cas"}))))
+	ops := r.run(&verifying{p.With(work), ""}, time.Hour)
+	first := ops[slices.IndexFunc(ops, func(op histories.Op) bool { return op.F == histories.Inject })].Time.Duration()
+	if first < swapsFrom || first > swapsFrom+time.Second {
+		t.Errorf("the first fault is at %v, want just after %v", first, swapsFrom)
+	}
+}
+
 // After the time limit, a cure that fails is not repeated if a node has failed for good.
 func TestFailedNodeEndsTheCures(t *testing.T) {
 	for _, failed := range []bool{false, true} {

@@ -421,7 +421,8 @@ func (s *schedule) terms(ctx gen.Context, i int) []term {
 	count := uint64(len(terms))
 	order := s.rand(ctx, i, n-n%count, drawTerms).Perm(len(terms))
 	out := make([]term, 0, count)
-	if count > 1 && s.lacksOps(ctx, i) {
+	leavesAim := s.overtime == inOvertime && s.rules.pace != nil && s.rules.pace.LeavesAim
+	if count > 1 && s.lacksOps(ctx, i) || leavesAim {
 		out = append(out, mildest)
 	}
 	for j := range count {
@@ -470,6 +471,9 @@ func (s *schedule) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	s = s.begin(ctx)
 	if ev.Process.Client() {
 		s = s.noteRequest(ev).tellSteppers(ev, Fault{})
+		if ev.Type != histories.Invoke {
+			s = s.noteKind(ev)
+		}
 		if ev.Type == histories.OK {
 			return s.withExposure(s.exposure.Succeeded(ev.Node)).noteSuccess(ev)
 		}

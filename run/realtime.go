@@ -41,7 +41,7 @@ func (realTime) checkers() []checker.Checker { return []checker.Checker{health.S
 func (realTime) pace(p nemesis.Plan, m store.Manifest) nemesis.Plan {
 	asked := min(m.Rate, enoughRate) * (m.TimeLimit - m.Quiet).Seconds()
 	p.Containers = true
-	p.Pace = &nemesis.Pace{Patience: m.Recovery, Enough: int(asked / enoughShare), Overtime: max(0, m.TimeLimitMax-m.TimeLimit), Quiet: m.Quiet}
+	p.Pace = &nemesis.Pace{Patience: m.Recovery, Enough: int(asked / enoughShare), Overtime: max(0, m.TimeLimitMax-m.TimeLimit), Quiet: m.Quiet, LeavesAim: m.FaultsDrawn}
 	return p
 }
 

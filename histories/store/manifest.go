@@ -87,6 +87,10 @@ type Manifest struct {
 	Load []Phase `json:"load,omitempty"` // phases of the request rate, repeated in a cycle; nil: the rate is constant
 	Keys string  `json:"keys,omitempty"` // distribution by which operations choose their keys; "": that of the workload
 
+	// FaultsDrawn means that a seed has chosen Aim and Sequence, and not the user. A run in containers then
+	// departs from them where they would leave it without a verdict.
+	FaultsDrawn bool `json:"faults-drawn,omitempty"`
+
 	Variants []string `json:"variants,omitempty"` // variants of the workload, such as deletes
 	// VariantsDrawn means that a seed has drawn Variants, so the run drops those that its client lacks.
 	// It is false again once the run has done so.

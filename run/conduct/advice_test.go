@@ -207,7 +207,7 @@ func TestTriggerAdviceLacksTheRunsOwnFlags(t *testing.T) {
 }
 
 func TestOvertimeWithAnAimIsNotCalledMild(t *testing.T) {
-	if got := overtimeFaults("all"); strings.Contains(got, "mild") || !strings.Contains(got, "--aim all") {
+	if got := overtimeFaults(store.Manifest{Aim: "all"}); strings.Contains(got, "mild") || !strings.Contains(got, "--aim all") {
 		t.Error(got)
 	}
 }

@@ -59,7 +59,7 @@ func extension(ctx context.Context, tr *run.Trial, h histories.History) string {
 // if the run goes on after its time limit.
 func (c *Conductor) announceExtension(m store.Manifest) func(histories.Op) {
 	due := m.TimeLimitMax > 0 && !m.Schedule && m.Sequence == ""
-	why, with := "too few operations have succeeded so far", " with "+overtimeFaults(m.Aim)+","
+	why, with := "too few operations have succeeded so far", " with "+overtimeFaults(m)+","
 	if slices.Equal(m.Nemesis, []string{rollout.Kind}) {
 		why, with = "the upgrade is unfinished", ""
 	} else if slices.Contains(m.Nemesis, rollout.Kind) {
@@ -74,10 +74,10 @@ func (c *Conductor) announceExtension(m store.Manifest) func(histories.Op) {
 	}
 }
 
-// overtimeFaults describes the faults after the time limit of a run with that aim.
-func overtimeFaults(aim string) string {
-	if aim == "" {
+// overtimeFaults describes the faults after the time limit of the run m.
+func overtimeFaults(m store.Manifest) string {
+	if m.Aim == "" || m.FaultsDrawn {
 		return "mild faults"
 	}
-	return "one fault at a time, which may still hit the victims of --aim " + aim
+	return "one fault at a time, which may still hit the victims of --aim " + m.Aim
 }

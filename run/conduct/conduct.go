@@ -251,7 +251,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 	if err != nil {
 		return err
 	}
-	if err := c.fitClient(tr, world, r.Dir); err != nil {
+	if err := c.fitWorld(tr, world, r.Dir); err != nil {
 		if left(world.Close()) {
 			return errors.Join(err, c.remains(r.Dir))
 		}

@@ -14,6 +14,17 @@ import (
 
 const firstStart = "crash-in-first-start"
 
+// inRecovery is the sequence of the later rounds of firstStart.
+const inRecovery = "crash-in-recovery"
+
+// WithoutFirstStart returns what remains of the named sequence if no first start may be crashed.
+func WithoutFirstStart(name string) string {
+	if name == firstStart {
+		return inRecovery
+	}
+	return name
+}
+
 // triesMax is the greatest number of tries in a run.
 const triesMax = 64
 
@@ -88,5 +99,5 @@ func (c Config) CheckSystem() error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("--sequence %s cannot repeat the first start of a system with %s: use crash-in-recovery", firstStart, obstacle)
+	return fmt.Errorf("--sequence %s cannot repeat the first start of a system with %s: use %s", firstStart, obstacle, inRecovery)
 }

@@ -57,7 +57,7 @@ var sequences = []sequence{
 	{name: "crash-in-catch-up", round: crashInCatchUp, nodes: 2, needs: []kinds{crashes}, helps: []kinds{interruptions, maintenance}, reach: mayStopAll, lags: true},
 	{name: "cut-in-catch-up", round: cutInCatchUp, nodes: 2, needs: []kinds{{nemesis.Partition}, restarts}, helps: []kinds{interruptions, disk, maintenance}, reach: mayStopAll, lags: true},
 	{name: "cut-in-membership", round: cutInMembership, nodes: 3, needs: []kinds{{nemesis.Membership}, {nemesis.Partition}}, reach: mustStopTwo, hasty: true},
-	{name: "crash-in-recovery", round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
+	{name: inRecovery, round: crashInRecovery, nodes: 1, needs: []kinds{crashes}, helps: []kinds{crashes, {nemesis.Stop}}, reach: mayStopAll},
 	{name: firstStart, round: crashInFirstStart, nodes: 1, needs: []kinds{{nemesis.Kill}}, reach: mustStopAll},
 	{name: "lag", round: lagBehind, nodes: 2, needs: []kinds{outages}, helps: []kinds{{nemesis.Partition}, restarts, maintenance}, reach: mayStopAll, lags: true},
 	{name: "laggard-leads", round: laggardLeads, nodes: 3, needs: []kinds{outages}, helps: []kinds{outages, maintenance}, reach: mayStopAll, lags: true},

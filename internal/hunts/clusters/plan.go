@@ -229,7 +229,7 @@ const timeLimit, timeLimitMax = 20 * time.Second, time.Minute
 // complete draws the workload, the load and the timing of m, as far as they are open. l is the
 // lead of the seed, or the zero value.
 func (p *Plan) complete(m store.Manifest, l lead, seed uint64, r *rand.Rand) store.Manifest {
-	m.Seed = seed
+	m.Seed, m.FaultsDrawn = seed, p.given.Aim == "" && p.given.Sequence == ""
 	m.Workload = p.workload(m, l, r)
 	// A fault of the leader must outlast an election, and overlapping faults must leave a backlog.
 	shortest, longest := 1.0, 3.0 // seconds

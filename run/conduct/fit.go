@@ -5,11 +5,12 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/run"
 )
 
-// fitClient fits the variants and the model of the trial to the client of its world, and records the result in dir.
-func (c *Conductor) fitClient(tr *run.Trial, world run.World, dir store.Dir) error {
+// fitWorld fits the variants, the model and the sequence of the trial to its started world, and records the result in dir.
+func (c *Conductor) fitWorld(tr *run.Trial, world run.World, dir store.Dir) error {
 	var supports []string
 	if w, ok := world.(interface{ ClientSupports() []string }); ok {
 		supports = w.ClientSupports()
@@ -18,9 +19,13 @@ func (c *Conductor) fitClient(tr *run.Trial, world run.World, dir store.Dir) err
 	if err := tr.FitClient(supports); err != nil {
 		return err
 	}
+	starter, ok := world.(interface{ CrashesFirstStarts() bool })
+	if before.FaultsDrawn && ok && !starter.CrashesFirstStarts() {
+		tr.Manifest.Sequence = sequence.WithoutFirstStart(before.Sequence)
+	}
 	if tr.Manifest.Model != before.Model {
 		c.say("the run checks the model " + tr.Manifest.Model + ", which this server promises for such transactions. --model names another")
-	} else if !before.VariantsDrawn {
+	} else if !before.VariantsDrawn && tr.Manifest.Sequence == before.Sequence {
 		return nil
 	}
 	return dir.Save(store.ManifestName, tr.Manifest)
