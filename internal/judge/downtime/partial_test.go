@@ -179,7 +179,9 @@ func TestTotalOutagesMakeNoPartialOne(t *testing.T) {
 	twice := func(c call) bool { return c.in(3*second, 5*second) || c.in(6*second, 10*second) }
 	for name, s := range map[string]store{
 		"all nodes serve": failing("starting", twice),
-		"one node leads":  failing("not-leader", func(c call) bool { return twice(c) || c.node != map[bool]string{true: "n1", false: "n2"}[c.at < 6*second] }),
+		"one node leads": failing("not-leader", func(c call) bool {
+			return twice(c) || c.node != map[bool]string{true: "n1", false: "n2"}[c.at < 6*second]
+		}),
 	} {
 		for seed := range short.Rounds(uint64(60)) {
 			requests := 0
