@@ -255,7 +255,11 @@ func (p *Pool) release(ctx context.Context, res hunt.Seed, o *conduct.Outcome) {
 	if ctx.Err() != nil && (res.Verdict != checker.Invalid || res.Run == "") {
 		return
 	}
-	p.cfg.Say(describe(res, res.Manifest))
+	m := res.Manifest
+	if o != nil {
+		m.Sequence = o.Manifest.Sequence // the system may have ruled out the drawn one
+	}
+	p.cfg.Say(describe(res, m))
 	if res.Error != "" {
 		p.failures++
 		p.hopeless = !p.verdicts && p.failures >= max(p.cfg.Clusters, p.peak)
