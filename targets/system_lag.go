@@ -71,16 +71,18 @@ func (p Params) spread(past rounds.Past, ops []gen.Op) gen.Generator {
 	return p.spreadFrom(0, past, ops)
 }
 
-// spreadFrom is spread, but skips that many clients of each node before its first operation.
+// spreadFrom is spread, but skips that many clients of each node before its first operation. So all clients
+// get a turn, each of which may have a connection to another replica.
 func (p Params) spreadFrom(skipped int, past rounds.Past, ops []gen.Op) gen.Generator {
 	const perNodeMax = 4
 	serving := slices.DeleteFunc(slices.Clone(p.Nodes), func(node string) bool {
 		return !slices.ContainsFunc(past.Finals, func(ev gen.Op) bool { return ev.Node == node })
 	})
-	perNode := max(1, min(perNodeMax, p.Clients/len(serving)))
-	parts, given := make([][]gen.Generator, min(p.Clients, perNode*len(serving))), map[string]int{}
+	perNode := max(1, p.Clients/len(serving))
+	atOnce := min(perNodeMax, perNode)
+	parts, given := make([][]gen.Generator, min(p.Clients, min(skipped+atOnce, perNode)*len(serving))), map[string]int{}
 	for _, op := range ops {
-		client := (slices.Index(serving, op.Node) + (skipped+given[op.Node])%perNode*len(serving)) % len(parts)
+		client := (slices.Index(serving, op.Node) + (skipped+given[op.Node]%atOnce)%perNode*len(serving)) % len(parts)
 		parts[client] = append(parts[client], gen.Of(op))
 		given[op.Node]++
 	}

@@ -24,6 +24,7 @@ type lastWrites struct {
 	perNode    int  // the least number of writes for each node; 0 means testsPerNode
 	overwrites bool // a write hides the one before, so a batch has at most one for each object
 	opaque     bool // a read does not show whether it includes a certain write, so it is never repeated
+	newKeys    bool // each write of the workload has a new key, see testRequest
 	// rereads means that a read that lacks a write is repeated even if no lag is allowed, so that a stale one is not taken for a loss.
 	rereads bool
 	// revisions are the workload's other kinds of writes, which need a known state. Each changes the objects of an
@@ -60,6 +61,7 @@ var writeRefusals = []system.NoEffect{system.Mismatch, absent}
 type writeTest struct {
 	load      []loadRequest
 	failing   map[string]int // by key: the number of writes that have failed since its last acknowledged one
+	vacant    vacancies
 	later     []testRequest
 	batchSize int
 	rereads   bool            // see lastWrites
@@ -70,6 +72,29 @@ type writeTest struct {
 	writing   bool
 	written   histories.Time // when the writes of the latest batch ended
 	overdue   bool           // the latest reads were overdue
+}
+
+// vacancies are the keys of the load's latest writes that have certainly failed: with not-leader, and with another error.
+type vacancies [2]string
+
+// after returns v after an event of a load that writes each key once.
+func (v vacancies) after(ev gen.Op) vacancies {
+	if !ev.Process.Client() || gen.ReadOnly(ev) || ev.Type != histories.Fail && v == (vacancies{}) {
+		return v
+	}
+	for _, key := range kinds.Keys(ev.F, ev.Key, ev.Value, true) { // the run may follow up on a failure
+		if i := slices.Index(v[:], key); i >= 0 {
+			v[i] = ""
+		}
+	}
+	switch key := vacantKey(ev); {
+	case key == "", ev.F == "delete":
+	case ev.Error == string(system.NotLeader):
+		v[0] = key
+	default:
+		v[1] = key
+	}
+	return v
 }
 
 // A loadRequest is a kind of request that the load has had. The last writes are only of such kinds. A user's
@@ -101,6 +126,9 @@ func (l lastWrites) generator(p Params) gen.Generator {
 				if r := loadRequestOf(ev); !slices.Contains(t.load, r) {
 					t.load = append(slices.Clip(t.load), r)
 				}
+				if l.newKeys {
+					t.vacant = t.vacant.after(ev)
+				}
 				switch {
 				case ev.Type == histories.Invoke, ev.Key == nil, gen.ReadOnly(ev), slices.Contains(writeRefusals, system.NoEffect(ev.Error)):
 				case ev.Type == histories.OK:
@@ -115,6 +143,12 @@ func (l lastWrites) generator(p Params) gen.Generator {
 			if past.Rounds == 0 {
 				t.rereads = l.rereads
 				t.later, t.batchSize = l.requests(p, t.load, t.failing, past.Finals)
+				for i := range t.later {
+					t.later[i].newKeys = l.newKeys
+					if i < len(t.vacant) {
+						t.later[i].vacant = t.vacant[i]
+					}
+				}
 				t.sender = testSender{refusals: writeRefusals, patience: stallLimit(p), spared: map[string]bool{}}
 				t.revisions = slices.DeleteFunc(slices.Clone(l.revisions), func(r revision) bool {
 					return !slices.Contains(t.load, loadRequest{f: r.f, event: histories.OK})

@@ -10,6 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/workloads/rounds"
 	"github.com/torture-harness/torture/system"
 )
@@ -37,6 +38,28 @@ type testRequest struct {
 	mayFail bool
 	// until, unless it is 0, is the time after which the request is not sent. It implies mayFail.
 	until histories.Time
+
+	// newKeys means that op writes to a new key each time. The key of a certain failure is then tried again, since its shard may be stuck.
+	newKeys bool
+	vacant  string // such a key, as JSON, or ""
+}
+
+// attempt returns the attempt with the number n.
+func (r testRequest) attempt(n int) gen.Op {
+	op := r.op(n)
+	if r.vacant != "" {
+		op.Key, op.Value = kinds.WithKey(op.Key, op.Value, r.vacant)
+	}
+	return catchup.AsTest(op, n)
+}
+
+// vacantKey returns the key of a completed write of one key if it has certainly failed, and otherwise "".
+func vacantKey(done gen.Op) string {
+	keys := kinds.Keys(done.F, done.Key, done.Value, true)
+	if done.Type != histories.Fail || len(keys) != 1 {
+		return ""
+	}
+	return keys[0]
 }
 
 // A testSender sends test requests in rounds. Its methods leave the original unchanged.
@@ -115,7 +138,7 @@ func (s testSender) next(p Params, past rounds.Past) (gen.Generator, testSender)
 			s.pending = append(s.pending, r)
 		default:
 			n := s.first + len(s.sent)
-			op := catchup.AsTest(r.op(n), n)
+			op := r.attempt(n)
 			op.Node, trying[at] = node, !s.accepts[at] || s.streaks[node].failures > 0
 			ops, s.sent, until = append(ops, op), append(s.sent, testAttempt{r, node}), max(until, r.until)
 		}
@@ -145,6 +168,9 @@ func (s testSender) after(events []gen.Op) (_ testSender, failed bool) {
 		r, node := s.sent[n-s.first].request, c.done.Node
 		if chosen := s.sent[n-s.first].node; chosen != node { // the run has sent it elsewhere
 			s.spared[chosen] = true
+		}
+		if r.newKeys {
+			r.vacant = vacantKey(c.done)
 		}
 		switch at := (objectAt{r.object, node}); {
 		case c.done.Type == histories.OK, c.done.Type == histories.Fail && slices.Contains(s.refusals, system.NoEffect(c.done.Error)):

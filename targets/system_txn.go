@@ -110,7 +110,7 @@ func longFork() Workload {
 		Name: "long-fork", Doc: "transactions that write one new register, or read the latest ones",
 		Requests:   []system.Request{registerTxnRequest},
 		Ops:        func(Params) gen.Generator { return gen.Map(nth, gen.Count("txn", 0)) },
-		LastWrites: lastWrites{objects: onNewKeys(create)}.generator,
+		LastWrites: lastWrites{objects: onNewKeys(create), newKeys: true}.generator,
 	}.isolated(txn.RWRegister, "prefix", rereads{compares: true}).steady(kept) // a record of each write would grow with the run
 }
 

@@ -44,7 +44,7 @@ func Registers(perKey int) Workload {
 			return overwrite(p)
 		}
 		create := func(key, n int) gen.Op { return gen.Op{F: "write", Key: keyFromZero(key), Value: testValue(n)} }
-		return lastWrites{objects: onNewKeys(create)}.generator(p)
+		return lastWrites{objects: onNewKeys(create), newKeys: true}.generator(p)
 	}
 	w.Model, w.Models = func(Params) string { return "" }, registers.Models()
 	w.Ops = func(p Params) gen.Generator {

@@ -2,7 +2,6 @@ package all
 
 import (
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/catchup"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/testaid/short"
@@ -143,13 +143,20 @@ func TestOldConnectionsThatHangAreNoOutage(t *testing.T) {
 	})
 }
 
-func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
-	inShard := func(op histories.Op) bool {
-		return slices.ContainsFunc(kinds.Keys(op.F, op.Key, op.Value, true), func(key string) bool {
-			n, _ := strconv.Atoi(strings.Trim(key, `"k`))
-			return n%4 == 1
-		})
+// shardsOf returns the shards to which op writes, in a store with that many.
+func shardsOf(op histories.Op, shards int) map[int]bool {
+	written := map[int]bool{}
+	for _, key := range kinds.Keys(op.F, op.Key, op.Value, true) {
+		n, _ := strconv.Atoi(strings.Trim(key, `"k`))
+		if !gen.ReadOnly(op) {
+			written[n%shards] = true
+		}
 	}
+	return written
+}
+
+func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
+	inShard := func(op histories.Op) bool { return shardsOf(op, 4)[1] }
 	for _, c := range []struct {
 		workload, keys, f string
 		rate              float64
@@ -260,6 +267,58 @@ func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {
 				t.Errorf("%s: %v", c.workload, o)
 			}
 		}
+	}
+}
+
+// The last writes go to a few new keys, which may all belong to other shards.
+func TestShardOfKeysThatAreWrittenOnceMustRecover(t *testing.T) {
+	for workload, variants := range map[string][]string{"register": {variant.WriteOnce}, "long-fork": nil} {
+		for seed := range short.Rounds(uint64(8)) {
+			for end, want := range map[histories.Time]checker.Verdict{cured: checker.Valid, histories.Time(time.Hour): checker.Unknown} {
+				s := subjectOf(anySystem(), workload, "", seed+1)
+				s.Variants, s.Rate = variants, 150
+				stuck := func(op histories.Op) bool { return killed < op.Time && op.Time < end && shardsOf(op, 16)[int(seed)] }
+				if o := s.run(t, behaviour{answer: answering(histories.Fail, "disk full", stuck)}); o.Verdict != want {
+					t.Errorf("%s, out until %v: %v", workload, end, o)
+				}
+			}
+		}
+	}
+}
+
+func TestOutageOfWritesAcrossShardsIsFound(t *testing.T) {
+	for _, c := range []struct {
+		workload string
+		shards   int
+	}{{"list-append", 2}, {"list-append", 1000}, {"bank", 2}} {
+		for seed := range short.Rounds(uint64(10)) {
+			for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
+				s := subjectOf(anySystem(), c.workload, "", seed+1)
+				s.Rate, s.Clients = 100, 3
+				o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "no coordinator", func(op histories.Op) bool {
+					since := op.Time.Duration() - 2*time.Second
+					return 0 < since && since < length && len(shardsOf(op, c.shards)) > 1
+				})})
+				if (o.Verdict == checker.Valid) == long {
+					t.Errorf("%v, for %v: %v", c, length, o)
+				}
+			}
+		}
+	}
+}
+
+func TestEachClientGetsAFinalRead(t *testing.T) {
+	const clients = 10
+	s := subjectOf(behindOneAddress(), "bank", "", 1)
+	s.Clients = clients
+	h, readers := s.run(t, behaviour{faultless: true}).history, map[histories.Process]bool{}
+	for _, op := range h.All() {
+		if op.Ext[catchup.Confirms] != nil {
+			readers[op.Process%clients] = true
+		}
+	}
+	if len(readers) != clients {
+		t.Errorf("only the clients %v have confirmed the final read", readers)
 	}
 }
 

@@ -18,9 +18,9 @@ import (
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
-// This file finds partial outages. A part is one kind of operation, one key, or both, or the writes from some size on.
-// Each gets few requests, so a system that fails at random also has parts with several failures in a row. Such a streak
-// is an outage only if the failures of its period stick to certain parts.
+// This file finds partial outages. A part is one kind of operation, one key, or both. It may also be the writes of
+// several keys, of one pair of keys, or from some size on. Each part gets few requests, so a system that fails at random
+// also has parts with several failures in a row. Such a streak is an outage only if the failures of its period stick to certain parts.
 
 const (
 	// oddsMin are the least odds against chance for a partial outage. From oddsInDoubt on, one that would exceed the
@@ -55,7 +55,7 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 	if first < 0 || !slices.ContainsFunc(requests, request.unserved) {
 		return nil
 	}
-	var byKind, byKey, bySize []use
+	var byKind, byKey, byPair, bySize []use
 	ofKind := map[string][]use{}
 	for i := first; i < len(requests); i++ {
 		r := &requests[i]
@@ -63,9 +63,16 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 			continue
 		}
 		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write)
-		byKind, byKey, ofKind[r.f] = append(byKind, use{r, []string{r.f}}), append(byKey, use{r, keys}), append(ofKind[r.f], use{r, keys})
+		names := []string{r.f}
+		if r.write && len(keys) > 1 {
+			names = append(names, r.f+" of several keys")
+		}
+		byKind, byKey, ofKind[r.f] = append(byKind, use{r, names}), append(byKey, use{r, keys}), append(ofKind[r.f], use{r, keys})
 		if r.write {
 			bySize = append(bySize, use{r, sizesReached(h, r.begin)})
+		}
+		if pair := kinds.Pair(keys); r.write && pair != nil {
+			byPair = append(byPair, use{r, pair})
 		}
 	}
 	name := func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) }
@@ -75,6 +82,7 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 	for _, f := range slices.Sorted(maps.Keys(ofKind)) {
 		all = surveyOf(ofKind[f], total, odds).outages(all, shortest, func(key string) string { return f + " of " + name(key) })
 	}
+	all = surveyOf(byPair, total, odds).outages(all, shortest, func(pair string) string { return fmt.Sprintf("keys %.160s together", pair) })
 	all = surveyOf(bySize, total, odds).outages(all, shortest, func(size string) string { return "values from " + size + " bytes on" })
 	return all[len(total):]
 }

@@ -2,6 +2,7 @@ package kinds
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 
 	"github.com/torture-harness/torture/internal/base/jsontext"
@@ -24,4 +25,24 @@ func Keys(f string, key, value []byte, written bool) []string {
 	}
 	slices.Sort(keys)
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" })
+}
+
+// Pair returns one name, such as "3 and 4", if there are exactly two keys, and otherwise none. A write that spans two
+// shards may fail although each of them serves.
+func Pair(keys []string) []string {
+	if len(keys) != 2 {
+		return nil
+	}
+	return []string{keys[0] + " and " + keys[1]}
+}
+
+// WithKey returns the key and the value of a write that goes to another key, which is JSON. The write must have a key of
+// its own, or be a transaction of one step.
+func WithKey(key, value []byte, other string) (newKey, newValue []byte) {
+	if key != nil {
+		return []byte(other), value
+	}
+	steps, _ := jsontext.Parts(value)
+	step, _ := jsontext.Parts(steps[0])
+	return nil, fmt.Appendf(nil, "[[%s,%s,%s]]", step[0], other, step[2])
 }

@@ -1,13 +1,11 @@
 package relief
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/system"
 )
@@ -41,7 +39,7 @@ type follower struct {
 	pause time.Duration
 
 	failed gen.Op
-	keys   []string // those of failed for which no such request was answered since
+	keys   []string // the keysOf failed for which no such request was answered since
 	vacant bool     // under WritesOnce: failed is a write, and all writes to its key have certainly failed
 	misses int      // searches in a row in which no draw was a follow-up
 
@@ -67,16 +65,17 @@ func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 		for draw := range uint64(drawsMax) {
 			other, rest, _ := gen.Ask(f.load, ctx.At(draw))
 			if other != nil && f.resembles(*other) && f.vacant && !f.elsewhere {
-				other = new(withKey(*other, f.keys[0]))
+				other = new(*other)
+				other.Key, other.Value = kinds.WithKey(other.Key, other.Value, f.keys[0])
 			}
-			if other != nil && f.resembles(*other) && f.elsewhere == (len(f.without(*other, false)) == len(f.keys)) {
+			if other != nil && f.suits(*other) {
 				next.load, next.misses, next.elsewhere = rest, 0, !f.elsewhere
 				next.rested, next.waiting, next.sender = false, true, other.Process
 				return other, &next, 0
 			}
 		}
 	}
-	next.rested, next.elsewhere = true, f.elsewhere && !f.resembles(*op)
+	next.rested, next.elsewhere = true, f.elsewhere && (!f.resembles(*op) || f.followsPair())
 	return op, &next, at
 }
 
@@ -84,21 +83,32 @@ func (f *follower) resembles(op gen.Op) bool {
 	return op.F == f.failed.F && gen.ReadOnly(op) == gen.ReadOnly(f.failed)
 }
 
-// withKey returns a write of one key, or a transaction with one such step, for another key.
-func withKey(write gen.Op, key string) gen.Op {
-	if write.Key != nil {
-		write.Key = []byte(key)
-		return write
+// suits reports whether op may be the next follow-up. Until the pair of the failed write is served, each follow-up writes a pair.
+func (f *follower) suits(op gen.Op) bool {
+	if !f.resembles(op) {
+		return false
 	}
-	steps, _ := jsontext.Parts(write.Value)
-	step, _ := jsontext.Parts(steps[0])
-	write.Value = fmt.Appendf(nil, "[[%s,%s,%s]]", step[0], key, step[2])
-	return write
+	if f.followsPair() {
+		return pairOf(op) != nil && f.elsewhere != slices.Equal(pairOf(op), pairOf(f.failed))
+	}
+	return f.elsewhere == (len(f.without(op, false)) == len(f.keys))
 }
 
-// without returns f.keys without those that op names, or that it writes.
+func (f *follower) followsPair() bool {
+	pair := pairOf(f.failed)
+	return pair != nil && slices.Contains(f.keys, pair[0])
+}
+
+func pairOf(op gen.Op) []string { return kinds.Pair(kinds.Keys(op.F, op.Key, op.Value, true)) }
+
+// keysOf returns the keys that op names, or that it writes, and then the pair of its written keys.
+func keysOf(op gen.Op, written bool) []string {
+	return append(kinds.Keys(op.F, op.Key, op.Value, written), pairOf(op)...)
+}
+
+// without returns f.keys without the keysOf op.
 func (f *follower) without(op gen.Op, written bool) []string {
-	named := kinds.Keys(op.F, op.Key, op.Value, written)
+	named := keysOf(op, written)
 	return slices.DeleteFunc(slices.Clone(f.keys), func(key string) bool { return slices.Contains(named, key) })
 }
 
@@ -114,8 +124,8 @@ func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	case answered && len(f.keys) > 0 && f.resembles(ev):
 		next.keys = f.without(ev, !gen.ReadOnly(ev))
 	case answered, ev.Error == string(system.NotLeader):
-	case len(f.keys) == 0 || f.misses > 0:
-		next.failed, next.keys, next.misses = ev, kinds.Keys(ev.F, ev.Key, ev.Value, false), 0
+	case len(f.keys) == 0, f.misses > 0, pairOf(ev) != nil && pairOf(f.failed) == nil:
+		next.failed, next.keys, next.misses = ev, keysOf(ev, false), 0
 		next.vacant = f.WritesOnce && ev.Type == histories.Fail && !gen.ReadOnly(ev)
 	case f.resembles(ev): // only a success is of use for the comparison
 		next.elsewhere = true
