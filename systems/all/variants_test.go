@@ -89,12 +89,17 @@ func TestKeysAreWrittenOnceAndReadAtEveryNode(t *testing.T) {
 	s.Rate, s.FirstKey, s.ReadShare = 400, 7000, new(0.3)
 	o := s.run(t, behaviour{})
 	writes, readAt, readers := map[string]int{}, map[string][]string{}, map[histories.Process]bool{}
-	inFlight, mostInFlight := 0, 0
+	inFlight, mostInFlight, retried := 0, 0, map[string]bool{}
+	failed := "" // the latest key whose write has certainly failed
 	readBack, _ := catchup.BeforeCanaries(o.history) // no final read follows the recovery probe
 	for _, op := range readBack.All() {
 		switch key := string(op.Key); {
+		case op.F == "write" && op.Type == histories.Invoke && op.Final && key == failed:
+			retried[key], readAt[key] = true, nil // each node must read it again
 		case op.F == "write" && op.Type == histories.Invoke:
 			writes[key]++
+		case op.F == "write" && op.Type == histories.Fail:
+			failed = key
 		case op.F == "write":
 		case op.Final && op.Type == histories.Invoke:
 			inFlight++
@@ -106,8 +111,8 @@ func TestKeysAreWrittenOnceAndReadAtEveryNode(t *testing.T) {
 			readers[op.Process] = true
 		}
 	}
-	if o.Verdict != checker.Valid || len(writes) < 500 || mostInFlight != s.Clients || len(readers) != s.Clients {
-		t.Fatalf("%v: %d keys, %d final reads at once, %d clients have read a value", o, len(writes), mostInFlight, len(readers))
+	if o.Verdict != checker.Valid || len(writes) < 500 || mostInFlight != s.Clients || len(readers) != s.Clients || len(retried) != 1 {
+		t.Fatalf("%v: %d keys, of which %v were tried again; %d final reads at once, %d clients have read a value", o, len(writes), retried, mostInFlight, len(readers))
 	}
 	for key, n := range writes {
 		if nodes := slices.Sorted(slices.Values(readAt[key])); n != 1 || !slices.Equal(nodes, o.trial.Nodes) {
