@@ -74,12 +74,12 @@ type writeTest struct {
 	overdue   bool           // the latest reads were overdue
 }
 
-// vacancies are the keys of the load's latest writes that have certainly failed: with not-leader, and with another error.
+// vacancies are the keys of the load's latest writes that were not acknowledged: with not-leader, and with another error.
 type vacancies [2]string
 
 // after returns v after an event of a load that writes each key once.
 func (v vacancies) after(ev gen.Op) vacancies {
-	if !ev.Process.Client() || gen.ReadOnly(ev) || ev.Type != histories.Fail && v == (vacancies{}) {
+	if !ev.Process.Client() || ev.Type == histories.Invoke || ev.Type == histories.OK && v == (vacancies{}) || gen.ReadOnly(ev) {
 		return v
 	}
 	for _, key := range kinds.Keys(ev.F, ev.Key, ev.Value, true) { // the run may follow up on a failure

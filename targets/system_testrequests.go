@@ -39,7 +39,7 @@ type testRequest struct {
 	// until, unless it is 0, is the time after which the request is not sent. It implies mayFail.
 	until histories.Time
 
-	// newKeys means that op writes to a new key each time. The key of a certain failure is then tried again, since its shard may be stuck.
+	// newKeys means that op writes to a new key each time. The key of a failure is then tried again, since its shard may be stuck.
 	newKeys bool
 	vacant  string // such a key, as JSON, or ""
 }
@@ -53,10 +53,10 @@ func (r testRequest) attempt(n int) gen.Op {
 	return catchup.AsTest(op, n)
 }
 
-// vacantKey returns the key of a completed write of one key if it has certainly failed, and otherwise "".
+// vacantKey returns the key of a completed write of one key if it was not acknowledged, and otherwise "".
 func vacantKey(done gen.Op) string {
 	keys := kinds.Keys(done.F, done.Key, done.Value, true)
-	if done.Type != histories.Fail || len(keys) != 1 {
+	if done.Type == histories.OK || len(keys) != 1 {
 		return ""
 	}
 	return keys[0]

@@ -278,7 +278,7 @@ func TestShardOfKeysThatAreWrittenOnceMustRecover(t *testing.T) {
 				s := subjectOf(anySystem(), workload, "", seed+1)
 				s.Variants, s.Rate = variants, 150
 				stuck := func(op histories.Op) bool { return killed < op.Time && op.Time < end && shardsOf(op, 16)[int(seed)] }
-				if o := s.run(t, behaviour{answer: answering(histories.Fail, "disk full", stuck)}); o.Verdict != want {
+				if o := s.run(t, behaviour{answer: answering([]histories.Type{histories.Fail, histories.Info}[seed%2], "disk full", stuck)}); o.Verdict != want {
 					t.Errorf("%s, out until %v: %v", workload, end, o)
 				}
 			}
@@ -302,6 +302,50 @@ func TestOutageOfWritesAcrossShardsIsFound(t *testing.T) {
 				if (o.Verdict == checker.Valid) == long {
 					t.Errorf("%v, for %v: %v", c, length, o)
 				}
+			}
+		}
+	}
+}
+
+func TestOutageOfOneDirectionOrOfPrefixesIsFound(t *testing.T) {
+	during := func(at histories.Time, length time.Duration) bool {
+		return 2*time.Second < at.Duration() && at.Duration() < 2*time.Second+length
+	}
+	for seed := range short.Rounds(uint64(10)) {
+		for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
+			s := subjectOf(anySystem(), "bank", "", seed+1)
+			s.Rate, s.Clients = 100, 3
+			debits := func(op histories.Op) bool {
+				return during(op.Time, length) && strings.Contains(string(op.Value), `"from":1,`)
+			}
+			if o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "frozen", debits)}); (o.Verdict == checker.Valid) == long {
+				t.Errorf("no debits for %v: %v", length, o)
+			}
+			s = subjectOf(anySystem(), "watch", "", seed+1)
+			s.Rate, s.Clients, s.Variants = 100, 6, []string{variant.PrefixWatches}
+			stalling := func(tx *transaction, op histories.Op) any {
+				if during(tx.now, length) && strings.Contains(string(op.Value), `"prefix"`) {
+					return raw("[]")
+				}
+				return services["watch"](tx, op)
+			}
+			if o := s.drill(t, drillWorld{}, behaviour{service: stalling}); (o.Verdict == checker.Valid) == long {
+				t.Errorf("no events of prefixes for %v: %v", length, o)
+			}
+		}
+	}
+}
+
+func TestKeysThatAreWrittenAgainAfterTimeoutsStayValid(t *testing.T) {
+	for workload, variants := range map[string][]string{"register": {variant.WriteOnce}, "long-fork": nil} {
+		for seed := range short.Rounds(uint64(20)) {
+			s, r := subjectOf(anySystem(), workload, "", seed+1), rand.New(rand.NewPCG(seed, 6))
+			s.Rate, s.Clients, s.Variants = 100, 20, variants
+			timesOut := func(op histories.Op) bool {
+				return !gen.ReadOnly(op) && op.Time.Duration() < 2500*time.Millisecond && r.IntN(20) == 0
+			}
+			if o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Info, "timeout", timesOut)}); o.Verdict != checker.Valid {
+				t.Errorf("%s: %v", workload, o)
 			}
 		}
 	}

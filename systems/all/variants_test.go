@@ -90,7 +90,7 @@ func TestKeysAreWrittenOnceAndReadAtEveryNode(t *testing.T) {
 	o := s.run(t, behaviour{})
 	writes, readAt, readers := map[string]int{}, map[string][]string{}, map[histories.Process]bool{}
 	inFlight, mostInFlight, retried := 0, 0, map[string]bool{}
-	failed := "" // the latest key whose write has certainly failed
+	failed := ""                                     // the latest key whose write has failed
 	readBack, _ := catchup.BeforeCanaries(o.history) // no final read follows the recovery probe
 	for _, op := range readBack.All() {
 		switch key := string(op.Key); {

@@ -164,7 +164,7 @@ func (o Options) outages(h histories.History, limit *time.Duration, odds float64
 		shortest, shortestPart = min(shortest, *limit), min(shortestPart, *limit)
 	}
 	requests := slices.Collect(o.requests(h))
-	usual, groundless := usualService(requests), refusal.Groundless(h)
+	usual, groundless, idle := usualService(requests), refusal.Groundless(h), refusal.IdleWatches(h)
 	reads, writes, both := meter{requests: "reads", shortest: shortest}, meter{requests: "writes", shortest: shortest}, meter{shortest: shortest}
 	var started request // the latest success that had to wait for its client
 	for i := range requests {
@@ -172,7 +172,11 @@ func (o Options) outages(h histories.History, limit *time.Duration, odds float64
 		if r.write {
 			m = &writes
 		}
-		if groundless[r.end] {
+		withheld, isIdle := idle[r.end]
+		if isIdle {
+			r.outcome = refused
+		}
+		if groundless[r.end] || withheld {
 			r.outcome, r.err = failed, cmp.Or(r.err, "empty although messages wait")
 		}
 		if r.outcome == succeeded && r.starting > 0 {

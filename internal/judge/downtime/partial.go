@@ -16,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/internal/data/timeline"
 	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/judge/refusal"
 )
 
 // This file finds partial outages. A part is one kind of operation, one key, or both. It may also be the writes of
@@ -63,6 +64,9 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 			continue
 		}
 		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write)
+		if r.f == "watch" && r.begin < r.end && refusal.StreamOf(h, r.begin) == refusal.AnyKey {
+			keys = []string{refusal.AnyKey}
+		}
 		names := []string{r.f}
 		if r.write && len(keys) > 1 {
 			names = append(names, r.f+" of several keys")
@@ -71,7 +75,7 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 		if r.write {
 			bySize = append(bySize, use{r, sizesReached(h, r.begin)})
 		}
-		if pair := kinds.Pair(keys); r.write && pair != nil {
+		if pair := kinds.Pair(r.f, h.Key(r.begin), h.Value(r.begin)); pair != nil {
 			byPair = append(byPair, use{r, pair})
 		}
 	}
@@ -326,7 +330,7 @@ func (s survey) partsOut(st streak, selects func(use) bool) int {
 		if selects(u) && u.outcome == succeeded && (!u.slow || u.ended < st.to) {
 			serving[server{u.node, u.write}] = true
 			for _, part := range u.parts {
-				served[part] = true
+				served[part] = served[part] || u.ended < st.to // else it may have waited too, if only briefly
 			}
 		}
 	}

@@ -199,3 +199,19 @@ func TestTotalOutagesMakeNoPartialOne(t *testing.T) {
 		}
 	}
 }
+
+// The last of the waiting writes are hardly slower than usual.
+func TestKeyWhoseWritesWaitIsOut(t *testing.T) {
+	const usual, from, to = 50 * ms, 2 * second, 4500 * ms
+	h := everyTenMs(t, func(at time.Duration) scripted {
+		key := at / (10 * ms) % 5
+		c := scripted{f: "txn", took: usual, value: fmt.Sprintf(`[["w",%d,1]]`, key)}
+		if key == 1 && from <= at && at < to {
+			c.took += to - at
+		}
+		return c
+	})
+	if all := Outages(h, options, nil); len(all) != 1 || all[0].Part != "key 1" || all[0].Duration < to-from-100*ms {
+		t.Errorf("got %v", all)
+	}
+}

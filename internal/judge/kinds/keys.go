@@ -27,11 +27,15 @@ func Keys(f string, key, value []byte, written bool) []string {
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" })
 }
 
-// Pair returns one name, such as "3 and 4", if there are exactly two keys, and otherwise none. A write that spans two
-// shards may fail although each of them serves.
-func Pair(keys []string) []string {
+// Pair returns one name, such as "3 and 4", for an invocation that writes exactly two keys, and otherwise none. A write
+// that spans two shards may fail although each of them serves. So may the transfers in one direction.
+func Pair(f string, key, value []byte) []string {
+	keys := Keys(f, key, value, true)
 	if len(keys) != 2 {
 		return nil
+	}
+	if f == "transfer" && keys[0] != string(jsontext.Field(value, "from")) {
+		slices.Reverse(keys)
 	}
 	return []string{keys[0] + " and " + keys[1]}
 }

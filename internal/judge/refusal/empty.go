@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
-// addWithheld adds the dequeues, polls and watches of the load that return nothing of a key although a message waits: one that was
+// addWithheld adds the dequeues and polls of the load that return nothing of a key although a message waits: one that was
 // sent after the key's latest delivery. Delivery may always lag, so the message must have waited twice as long as any
 // before the first fault.
 func addWithheld(h histories.History, found map[int]bool) {
@@ -25,11 +25,11 @@ func addWithheld(h histories.History, found map[int]bool) {
 		}
 		eachStep(h, i, func(step, key string, empty bool) {
 			switch state, ok := feeds[key], h.Type(i) == histories.OK; {
-			case step == "enqueue" || step == "send" || step == "write":
+			case step == "enqueue" || step == "send":
 				if ok && state.waiting == 0 && 0 < state.delivered && state.delivered < begin {
 					feeds[key] = feed{state.delivered, h.Time(i)}
 				}
-			case !kinds.Takes(step) && step != "poll" && step != "watch":
+			case !kinds.Takes(step) && step != "poll":
 			case ok && !empty, h.Type(i) == histories.Info && kinds.Takes(step):
 				feeds[key] = feed{delivered: i}
 			case !ok || state.waiting == 0:
@@ -44,12 +44,6 @@ func addWithheld(h histories.History, found map[int]bool) {
 
 // eachStep calls yield for the completion i of an operation on one key, or for each of its steps.
 func eachStep(h histories.History, i int, yield func(f, key string, empty bool)) {
-	if h.F(i) == "watch" {
-		if jsontext.Field(h.Value(h.Pair(i)), "future") == nil { // such a watch skips the changes so far
-			yield(h.F(i), string(h.Key(i)), !bytes.Contains(h.Value(i), []byte(`"revision"`)))
-		}
-		return
-	}
 	if !bytes.HasPrefix(h.Value(i), []byte(`[["`)) || kinds.Takes(h.F(i)) {
 		yield(h.F(i), string(h.Key(i)), jsontext.Null(h.Value(i)))
 		return

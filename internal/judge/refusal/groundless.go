@@ -10,7 +10,7 @@ import (
 // Groundless returns the completions of the refusals that the data does not justify: held for a lock that its last
 // holder had released, key-in-use for the first attempt of a request, and aborted for a transaction that asked for no
 // abort. A retry or a conflict may explain each of them, so they are no anomalies. But their requests were not served.
-// The same holds for dequeues, polls and watches that return nothing although a message waits.
+// The same holds for dequeues and polls that return nothing although a message waits.
 func Groundless(h histories.History) map[int]bool {
 	type lock struct {
 		holder    histories.Process

@@ -28,8 +28,7 @@ func FollowUp(load gen.Generator, limit time.Duration, w Workload) gen.Generator
 type Workload struct {
 	// Declares reports whether an error is a right answer to the operation f.
 	Declares func(f, err string) bool
-	// WritesOnce means that each write has one new key and a unique value. So no draw has the key of a failed write.
-	// A follow-up then gets that key, as long as no write to it may have taken effect.
+	// WritesOnce means that each write has one new key and a unique value. No draw then has the key of a failed write, so a follow-up gets it.
 	WritesOnce bool
 }
 
@@ -40,7 +39,6 @@ type follower struct {
 
 	failed gen.Op
 	keys   []string // the keysOf failed for which no such request was answered since
-	vacant bool     // under WritesOnce: failed is a write, and all writes to its key have certainly failed
 	misses int      // searches in a row in which no draw was a follow-up
 
 	due       histories.Time
@@ -64,7 +62,7 @@ func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 		next.due, next.misses = ctx.Time.Add(f.pause), f.misses+1
 		for draw := range uint64(drawsMax) {
 			other, rest, _ := gen.Ask(f.load, ctx.At(draw))
-			if other != nil && f.resembles(*other) && f.vacant && !f.elsewhere {
+			if other != nil && f.WritesOnce && f.resembles(*other) && !gen.ReadOnly(*other) && !f.elsewhere {
 				other = new(*other)
 				other.Key, other.Value = kinds.WithKey(other.Key, other.Value, f.keys[0])
 			}
@@ -99,7 +97,7 @@ func (f *follower) followsPair() bool {
 	return pair != nil && slices.Contains(f.keys, pair[0])
 }
 
-func pairOf(op gen.Op) []string { return kinds.Pair(kinds.Keys(op.F, op.Key, op.Value, true)) }
+func pairOf(op gen.Op) []string { return kinds.Pair(op.F, op.Key, op.Value) }
 
 // keysOf returns the keys that op names, or that it writes, and then the pair of its written keys.
 func keysOf(op gen.Op, written bool) []string {
@@ -119,14 +117,12 @@ func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		return &next
 	}
 	next.waiting = f.waiting && ev.Process != f.sender
-	next.vacant = f.vacant && (ev.Type != histories.Info || len(f.without(ev, true)) == len(f.keys))
 	switch answered := ev.Type == histories.OK || f.Declares(ev.F, ev.Error); {
 	case answered && len(f.keys) > 0 && f.resembles(ev):
 		next.keys = f.without(ev, !gen.ReadOnly(ev))
 	case answered, ev.Error == string(system.NotLeader):
 	case len(f.keys) == 0, f.misses > 0, pairOf(ev) != nil && pairOf(f.failed) == nil:
 		next.failed, next.keys, next.misses = ev, keysOf(ev, false), 0
-		next.vacant = f.WritesOnce && ev.Type == histories.Fail && !gen.ReadOnly(ev)
 	case f.resembles(ev): // only a success is of use for the comparison
 		next.elsewhere = true
 	}
