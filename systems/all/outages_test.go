@@ -189,6 +189,20 @@ func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 	}
 }
 
+func TestOutageOfMostOfManyKeysIsFound(t *testing.T) {
+	for seed := range short.Rounds(uint64(10)) {
+		s := subjectOf(anySystem(), "cas", "", seed+1)
+		s.Rate, s.Clients, s.Variants = 100, 3, []string{variant.ManyKeys}
+		o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "read-only", func(op histories.Op) bool {
+			since := op.Time.Duration() - 2*time.Second
+			return 0 < since && since < 3*time.Second && !gen.ReadOnly(op) && !shardsOf(op, 4)[0]
+		})})
+		if o.Verdict == checker.Valid {
+			t.Error(o)
+		}
+	}
+}
+
 func TestOutageOfLargeWritesIsFound(t *testing.T) {
 	for seed := range short.Rounds(uint64(20)) {
 		for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {

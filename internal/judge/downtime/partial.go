@@ -63,6 +63,9 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 		if o.Undeclared && r.outcome == failed && h.Type(r.end) == histories.Fail { // the state of its key may call for that error
 			continue
 		}
+		if r.f == "watch" && r.outcome == refused { // unlike other refusals, it shows no service
+			continue
+		}
 		keys := kinds.Keys(r.f, h.Key(r.begin), h.Value(r.begin), r.write)
 		if r.f == "watch" && r.begin < r.end && refusal.StreamOf(h, r.begin) == refusal.AnyKey {
 			keys = []string{refusal.AnyKey}
@@ -173,7 +176,11 @@ func (s survey) outages(known []Outage, shortest time.Duration, name func(part s
 				continue
 			}
 			out := s.prove(st)
-			if out == 0 || s.missedLeader(st) {
+			if out > 0 {
+				st = s.trimmed(st)
+				o.Duration = (st.to - st.from).Duration()
+			}
+			if out == 0 || o.Duration < shortest || slices.ContainsFunc(known, func(k Outage) bool { return k.covers(o) }) {
 				tries[similar]++
 				continue
 			}
@@ -215,10 +222,7 @@ func (s survey) streaks(write bool, shortest time.Duration) (all []streak) {
 			st.resumed = ends[next]
 			n, limit := 0, min(st.resumed-1, s.pauseAfter(st.from))
 			for ; n < len(rest) && rest[n].began <= limit; n++ {
-				st.to = max(st.to, rest[n].began)
-				if rest[n].slow {
-					st.to = max(st.to, min(rest[n].ended, st.resumed))
-				}
+				st.to = max(st.to, rest[n].outUntil(st.resumed))
 			}
 			if (st.to - st.from).Duration() >= shortest {
 				for _, r := range rest[:n] {
@@ -269,12 +273,35 @@ func (s survey) sharedStreaks(failures []use, successes map[string][]histories.T
 	return all
 }
 
-// missedLeader reports whether all requests of a streak were redirected, and none went to the node that served its part next.
-func (s survey) missedLeader(st streak) bool {
-	next := slices.IndexFunc(s.uses, func(u use) bool {
-		return u.ended == st.resumed && u.outcome == succeeded && slices.Contains(u.parts, st.part)
-	})
-	return next >= 0 && !slices.ContainsFunc(st.unserved, func(r request) bool { return r.outcome != redirected || r.node == s.uses[next].node })
+// trimmed returns a streak without the redirections at its end that did not go to a node that served its part next.
+func (s survey) trimmed(st streak) streak {
+	const successesMax = 16 // the leader may change again later
+	var next []string
+	for _, u := range s.uses {
+		if len(next) < successesMax && u.ended >= st.resumed && u.outcome == succeeded && u.write == st.unserved[0].write && slices.Contains(u.parts, st.part) {
+			next = append(next, u.node)
+		}
+	}
+	missedLeader := func(r request) bool { return next != nil && r.outcome == redirected && !slices.Contains(next, r.node) }
+	n := len(st.unserved)
+	for n > 0 && missedLeader(st.unserved[n-1]) {
+		n--
+	}
+	if n < len(st.unserved) {
+		st.unserved, st.to = st.unserved[:n], st.from
+		for _, r := range st.unserved {
+			st.to = max(st.to, r.outUntil(st.resumed))
+		}
+	}
+	return st
+}
+
+// outUntil returns the time until which the unserved request r shows that its part was out. resumed is the part's next success.
+func (r request) outUntil(resumed histories.Time) histories.Time {
+	if r.slow {
+		return max(r.began, min(r.ended, resumed))
+	}
+	return r.began
 }
 
 // prove returns partsOut for the first choice of requests with a result. A shard often fails both reads and writes, and
@@ -363,7 +390,7 @@ func (s survey) partsOut(st streak, selects func(use) bool) int {
 		}
 	}
 	gain := parts.logLikelihood() + within.logLikelihood() + rest.logLikelihood() - common.logLikelihood()
-	sticks := gain >= math.Log(oddsMin) || gain >= math.Log(s.odds) && own > unusualRequests
+	sticks := gain >= math.Log(oddsMin) || gain >= math.Log(s.odds) && own >= unusualRequests
 	if !isOut[st.part] || within.some*rest.all <= rest.some*within.all || !sticks || surprise < math.Log(oddsMin) {
 		return 0
 	}

@@ -215,3 +215,26 @@ func TestKeyWhoseWritesWaitIsOut(t *testing.T) {
 		t.Errorf("got %v", all)
 	}
 }
+
+// The key 0 has no leader for half a second. Its requests then miss the new one for a while.
+func TestRedirectionsDoNotProlongAnOutage(t *testing.T) {
+	h := everyTenMs(t, func(at time.Duration) scripted {
+		turn := at / (10 * ms)
+		c := scripted{node: three[turn%3], f: "poll", value: fmt.Sprintf(`[["poll",%d,0]]`, turn%3)}
+		switch {
+		case turn%3 > 0, at < second:
+		case at < 1500*ms:
+			c.node, c.err = three[turn/3%3], "not-leader"
+		case at < 4*second:
+			c.node, c.err = "n3", "not-leader"
+		default:
+			c.node = "n2"
+		}
+		return c
+	})
+	for limit, want := range map[time.Duration]checker.Verdict{300 * ms: checker.Invalid, 600 * ms: checker.Valid} {
+		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
+			t.Errorf("limit %v: got %v", limit, Outages(h, options, &limit))
+		}
+	}
+}

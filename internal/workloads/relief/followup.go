@@ -18,7 +18,7 @@ const (
 )
 
 // FollowUp returns load with more requests like one that has failed, until one is answered for its key. For comparison, they go to
-// that key and to others in turn. A small shard otherwise gets too few requests to tell its outage from chance. A follow-up is
+// that key and to a served one in turn. A small shard otherwise gets too few requests to tell its outage from chance. A follow-up is
 // another random draw of the load's next operation, so the load might have sent it anyway.
 func FollowUp(load gen.Generator, limit time.Duration, w Workload) gen.Generator {
 	return &follower{load: load, pause: max(pauseMin, limit/followUps), Workload: w}
@@ -39,10 +39,11 @@ type follower struct {
 
 	failed gen.Op
 	keys   []string // the keysOf failed for which no such request was answered since
+	served []string // the keys of the latest such request that has succeeded; they suit the comparison best
 	misses int      // searches in a row in which no draw was a follow-up
 
 	due       histories.Time
-	elsewhere bool              // a request for other keys must precede the next follow-up for the keys
+	elsewhere bool              // the next follow-up is one for the comparison
 	rested    bool              // an ordinary request has begun since the latest follow-up
 	waiting   bool              // a follow-up is in flight; further ones might leave all clients hanging
 	sender    histories.Process // of that follow-up
@@ -66,14 +67,14 @@ func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 				other = new(*other)
 				other.Key, other.Value = kinds.WithKey(other.Key, other.Value, f.keys[0])
 			}
-			if other != nil && f.suits(*other) {
+			if other != nil && f.suits(*other, draw < drawsMax/2) {
 				next.load, next.misses, next.elsewhere = rest, 0, !f.elsewhere
 				next.rested, next.waiting, next.sender = false, true, other.Process
 				return other, &next, 0
 			}
 		}
 	}
-	next.rested, next.elsewhere = true, f.elsewhere && (!f.resembles(*op) || f.followsPair())
+	next.rested = true
 	return op, &next, at
 }
 
@@ -82,12 +83,16 @@ func (f *follower) resembles(op gen.Op) bool {
 }
 
 // suits reports whether op may be the next follow-up. Until the pair of the failed write is served, each follow-up writes a pair.
-func (f *follower) suits(op gen.Op) bool {
+// If choosy is true, a follow-up for the comparison must name a served key.
+func (f *follower) suits(op gen.Op, choosy bool) bool {
 	if !f.resembles(op) {
 		return false
 	}
 	if f.followsPair() {
 		return pairOf(op) != nil && f.elsewhere != slices.Equal(pairOf(op), pairOf(f.failed))
+	}
+	if f.elsewhere && choosy && f.served != nil && !f.WritesOnce && !slices.Contains(keysOf(op, false), f.served[0]) {
+		return false
 	}
 	return f.elsewhere == (len(f.without(op, false)) == len(f.keys))
 }
@@ -120,11 +125,12 @@ func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	switch answered := ev.Type == histories.OK || f.Declares(ev.F, ev.Error); {
 	case answered && len(f.keys) > 0 && f.resembles(ev):
 		next.keys = f.without(ev, !gen.ReadOnly(ev))
+		if keys := keysOf(ev, !gen.ReadOnly(ev)); ev.Type == histories.OK && len(keys) > 0 {
+			next.served = keys
+		}
 	case answered, ev.Error == string(system.NotLeader):
 	case len(f.keys) == 0, f.misses > 0, pairOf(ev) != nil && pairOf(f.failed) == nil:
-		next.failed, next.keys, next.misses = ev, keysOf(ev, false), 0
-	case f.resembles(ev): // only a success is of use for the comparison
-		next.elsewhere = true
+		next.failed, next.keys, next.misses, next.elsewhere = ev, keysOf(ev, false), 0, false
 	}
 	return &next
 }
