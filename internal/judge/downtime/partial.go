@@ -1,6 +1,7 @@
 package downtime
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -19,9 +20,9 @@ import (
 	"github.com/torture-harness/torture/internal/judge/refusal"
 )
 
-// This file finds partial outages. A part is one kind of operation, one key, or both. It may also be the writes of
-// several keys, of one pair of keys, or from some size on. Each part gets few requests, so a system that fails at random
-// also has parts with several failures in a row. Such a streak is an outage only if the failures of its period stick to certain parts.
+// This file finds partial outages. A part is a class of requests, one key, both, or a pair of written keys. Each part gets
+// few requests, so a system that fails at random also has parts with several failures in a row. Such a streak is an outage
+// only if the failures of its period stick to certain parts.
 
 const (
 	// oddsMin are the least odds against chance for a partial outage. From oddsInDoubt on, one that would exceed the
@@ -32,6 +33,8 @@ const (
 	triesMax = 8
 	// The load has moved on to other keys if a key gets no request for retiredGaps times their mean distance.
 	retiredGaps = 5
+	// largeMin is the least size in bytes from which values form a class.
+	largeMin = 32
 	// mostFailShare is the least share of failures beside total outages that only result from an outage of most parts.
 	mostFailShare = 1.0 / 3
 )
@@ -56,8 +59,8 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 	if first < 0 || !slices.ContainsFunc(requests, request.unserved) {
 		return nil
 	}
-	var byKind, byKey, byPair, bySize []use
-	ofKind := map[string][]use{}
+	var byKind, bySize, byKey, byPair []use
+	ofClass := map[string][]use{} // by key
 	for i := first; i < len(requests); i++ {
 		r := &requests[i]
 		if o.Undeclared && r.outcome == failed && h.Type(r.end) == histories.Fail { // the state of its key may call for that error
@@ -70,41 +73,61 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 		if r.f == "watch" && r.begin < r.end && refusal.StreamOf(h, r.begin) == refusal.AnyKey {
 			keys = []string{refusal.AnyKey}
 		}
-		names := []string{r.f}
-		if r.write && len(keys) > 1 {
-			names = append(names, r.f+" of several keys")
+		names, sizes := kindsOfRequest(h, *r, keys), sizesReached(h, r.begin)
+		byKind, byKey = append(byKind, use{r, names}), append(byKey, use{r, keys})
+		for _, class := range slices.Concat(names, sizes) {
+			ofClass[class] = append(ofClass[class], use{r, keys})
 		}
-		byKind, byKey, ofKind[r.f] = append(byKind, use{r, names}), append(byKey, use{r, keys}), append(ofKind[r.f], use{r, keys})
 		if r.write {
-			bySize = append(bySize, use{r, sizesReached(h, r.begin)})
+			bySize = append(bySize, use{r, sizes})
 		}
 		if pair := kinds.Pair(r.f, h.Key(r.begin), h.Value(r.begin)); pair != nil {
 			byPair = append(byPair, use{r, pair})
 		}
 	}
-	name := func(key string) string { return fmt.Sprintf("key %.80s", strings.Trim(key, `"`)) }
 	all := slices.Clone(total)
-	all = surveyOf(byKind, total, odds).outages(all, shortest, func(f string) string { return f })
-	all = surveyOf(byKey, total, odds).outages(all, shortest, name)
-	for _, f := range slices.Sorted(maps.Keys(ofKind)) {
-		all = surveyOf(ofKind[f], total, odds).outages(all, shortest, func(key string) string { return f + " of " + name(key) })
+	add := func(uses []use, format string) {
+		all = surveyOf(uses, total, odds).outages(all, shortest, func(part string) string { return fmt.Sprintf(format, strings.Trim(part, `"`)) })
 	}
-	all = surveyOf(byPair, total, odds).outages(all, shortest, func(pair string) string { return fmt.Sprintf("keys %.160s together", pair) })
-	all = surveyOf(bySize, total, odds).outages(all, shortest, func(size string) string { return "values from " + size + " bytes on" })
+	add(byKind, "%s")
+	add(byKey, "key %.80s")
+	add(bySize, "%s")
+	for _, class := range slices.Sorted(maps.Keys(ofClass)) {
+		add(ofClass[class], strings.ReplaceAll(class, "%", "%%")+" of key %.80s")
+	}
+	add(byPair, "keys %.160s together")
 	return all[len(total):]
 }
 
-// sizesReached returns each power of two that the size of some padded value of the invocation i reaches.
-func sizesReached(h histories.History, i int) (powers []string) {
+// kindsOfRequest returns the name of r, and further names for a write with several keys or with certain kinds of steps.
+func kindsOfRequest(h histories.History, r request, keys []string) []string {
+	names := []string{r.f}
+	if r.write && len(keys) > 1 {
+		names = append(names, r.f+" of several keys")
+	}
+	var steps []string
+	if value := h.Value(r.begin); r.write && bytes.HasPrefix(value, []byte(`[["`)) {
+		jsontext.Elements(value, func(step []byte) {
+			part, _ := jsontext.Parts(step)
+			steps = append(steps, fmt.Sprintf("%.20s", bytes.Trim(part[0], `"`)))
+		})
+		slices.Sort(steps)
+		names = append(names, r.f+" with "+strings.Join(slices.Compact(steps), " and "))
+	}
+	return names
+}
+
+// sizesReached returns a name for each power of two that the size of some padded value of the invocation i reaches.
+func sizesReached(h histories.History, i int) (names []string) {
 	largest := int64(0)
 	jsontext.Elements(h.Ext(i, variant.SizesField), func(size []byte) {
 		n, _ := jsontext.Integer(size)
 		largest = max(largest, n)
 	})
-	for exponent := range bits.Len64(uint64(largest)) {
-		powers = append(powers, fmt.Sprint(int64(1)<<exponent))
+	for size := int64(largeMin); size <= largest && size > 0; size *= 2 {
+		names = append(names, fmt.Sprintf("values from %d bytes on", size))
 	}
-	return powers
+	return names
 }
 
 // A survey has the requests of a run, divided into parts in one way.

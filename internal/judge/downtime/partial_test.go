@@ -238,3 +238,27 @@ func TestRedirectionsDoNotProlongAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestClassesOfRequests(t *testing.T) {
+	during := func(at time.Duration) bool { return 2*second <= at && at < 5*second }
+	for want, script := range map[string]func(at time.Duration) scripted{
+		"txn with poll and send": func(at time.Duration) scripted {
+			if at/(10*ms)%3 > 0 {
+				return scripted{f: "txn", value: `[["send",1,7]]`}
+			}
+			return scripted{f: "txn", value: `[["send",1,7],["poll",1,0]]`, err: map[bool]string{true: "fenced"}[during(at)]}
+		},
+		"values from 1024 bytes on of key 1": func(at time.Duration) scripted {
+			key, size := at/(10*ms)%5, []int{100, 1000, 1500}[at/(10*ms)%3]
+			c := scripted{f: "txn", value: fmt.Sprintf(`[["w",%d,7]]`, key), size: size}
+			if key == 1 && size > 1024 && during(at) {
+				c.err = "no space"
+			}
+			return c
+		},
+	} {
+		if all := Outages(everyTenMs(t, script), options, nil); len(all) != 1 || all[0].Part != want || all[0].Duration < 2500*ms {
+			t.Errorf("got %v, want an outage of %s", all, want)
+		}
+	}
+}

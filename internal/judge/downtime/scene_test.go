@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/nemesis"
 )
 
@@ -162,6 +163,7 @@ type scripted struct {
 	took                   time.Duration
 	node, f, value, result string
 	err                    string
+	size                   int                        // of its padded value
 	ext                    map[string]json.RawMessage // of the completion
 }
 
@@ -171,6 +173,9 @@ func everyTenMs(t *testing.T, script func(at time.Duration) scripted) histories.
 	for at := 10 * ms; at < 6*second; at += 10 * ms {
 		c := script(at)
 		op := histories.Op{Time: histories.Time(at), Process: histories.Process(at / ms), Type: histories.Invoke, F: c.f, Node: cmp.Or(c.node, "n1"), Value: []byte(cmp.Or(c.value, "null"))}
+		if c.size > 0 {
+			op.Ext = map[string]json.RawMessage{variant.SizesField: histories.Encode([]int{c.size})}
+		}
 		end := op
 		end.Time, end.Type, end.Value, end.Error, end.Ext = op.Time.Add(ms+c.took), histories.OK, []byte(cmp.Or(c.result, "null")), c.err, c.ext
 		if c.err != "" {
