@@ -30,8 +30,10 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 		work = canaries.Follow(work)
 	}
 	if tr.relief() != nil && m.MaxOutage != nil {
-		writesOnce := slices.Contains(m.Variants, variant.WriteOnce) || workload.Of("", m.Workload).WritesOnce
-		work = relief.FollowUp(work, *m.MaxOutage, relief.Workload{Declares: tr.requestOptions().Declares, WritesOnce: writesOnce})
+		work = relief.FollowUp(work, *m.MaxOutage, relief.Workload{
+			Declares: tr.requestOptions().Declares, ManyKeys: slices.Contains(m.Variants, variant.ManyKeys),
+			WritesOnce: slices.Contains(m.Variants, variant.WriteOnce) || workload.Of("", m.Workload).WritesOnce,
+		})
 	}
 	switch {
 	case len(m.Load) > 0:

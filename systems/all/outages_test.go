@@ -195,7 +195,7 @@ func TestOutageOfMostOfManyKeysIsFound(t *testing.T) {
 		s.Rate, s.Clients, s.Variants = 100, 3, []string{variant.ManyKeys}
 		o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "read-only", func(op histories.Op) bool {
 			since := op.Time.Duration() - 2*time.Second
-			return 0 < since && since < 3*time.Second && !gen.ReadOnly(op) && !shardsOf(op, 4)[0]
+			return 0 < since && since < 3*time.Second && !gen.ReadOnly(op) && !shardsOf(op, 8)[0]
 		})})
 		if o.Verdict == checker.Valid {
 			t.Error(o)

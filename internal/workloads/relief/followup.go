@@ -15,6 +15,8 @@ const (
 	followUps = 20
 	// A search has up to drawsMax draws, so pauseMin limits its cost. After missesMax searches in vain, the load has left the key.
 	drawsMax, pauseMin, missesMax = 1024, 50 * time.Millisecond, 50
+	// missesMin is the number of such searches after which another failure is followed instead. One among many keys is often missed once.
+	missesMin = 3
 )
 
 // FollowUp returns load with more requests like one that has failed, until one is answered for its key. For comparison, they go to
@@ -28,8 +30,9 @@ func FollowUp(load gen.Generator, limit time.Duration, w Workload) gen.Generator
 type Workload struct {
 	// Declares reports whether an error is a right answer to the operation f.
 	Declares func(f, err string) bool
-	// WritesOnce means that each write has one new key and a unique value. No draw then has the key of a failed write, so a follow-up gets it.
-	WritesOnce bool
+	// ManyKeys and WritesOnce mean that few draws or none have the key of an earlier write, and that each write has one key and
+	// would suit any other. A follow-up is then given its key. Under WritesOnce, it overwrites no acknowledged value.
+	ManyKeys, WritesOnce bool
 }
 
 type follower struct {
@@ -63,9 +66,8 @@ func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 		next.due, next.misses = ctx.Time.Add(f.pause), f.misses+1
 		for draw := range uint64(drawsMax) {
 			other, rest, _ := gen.Ask(f.load, ctx.At(draw))
-			if other != nil && f.WritesOnce && f.resembles(*other) && !gen.ReadOnly(*other) && !f.elsewhere {
-				other = new(*other)
-				other.Key, other.Value = kinds.WithKey(other.Key, other.Value, f.keys[0])
+			if other != nil {
+				other = new(f.rekeyed(*other))
 			}
 			if other != nil && f.suits(*other, draw < drawsMax/2) {
 				next.load, next.misses, next.elsewhere = rest, 0, !f.elsewhere
@@ -82,6 +84,18 @@ func (f *follower) resembles(op gen.Op) bool {
 	return op.F == f.failed.F && gen.ReadOnly(op) == gen.ReadOnly(f.failed)
 }
 
+// rekeyed returns op with the key of the next follow-up, if the workload allows that. A compare-and-set would only mismatch there.
+func (f *follower) rekeyed(op gen.Op) gen.Op {
+	switch {
+	case !f.resembles(op) || gen.ReadOnly(op) || op.F == "cas":
+	case !f.elsewhere && (f.ManyKeys || f.WritesOnce):
+		op.Key, op.Value = kinds.WithKey(op.Key, op.Value, f.keys[0])
+	case f.ManyKeys && len(f.served) > 0 && f.served[0] != f.keys[0]:
+		op.Key, op.Value = kinds.WithKey(op.Key, op.Value, f.served[0])
+	}
+	return op
+}
+
 // suits reports whether op may be the next follow-up. Until the pair of the failed write is served, each follow-up writes a pair.
 // If choosy is true, a follow-up for the comparison must name a served key.
 func (f *follower) suits(op gen.Op, choosy bool) bool {
@@ -91,7 +105,7 @@ func (f *follower) suits(op gen.Op, choosy bool) bool {
 	if f.followsPair() {
 		return pairOf(op) != nil && f.elsewhere != slices.Equal(pairOf(op), pairOf(f.failed))
 	}
-	if f.elsewhere && choosy && f.served != nil && !f.WritesOnce && !slices.Contains(keysOf(op, false), f.served[0]) {
+	if f.elsewhere && choosy && len(f.served) > 0 && !slices.Contains(keysOf(op, false), f.served[0]) {
 		return false
 	}
 	return f.elsewhere == (len(f.without(op, false)) == len(f.keys))
@@ -122,14 +136,14 @@ func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 		return &next
 	}
 	next.waiting = f.waiting && ev.Process != f.sender
+	if ev.Type == histories.OK && (f.resembles(ev) || len(f.keys) == 0 && !gen.ReadOnly(ev)) {
+		next.served = keysOf(ev, !gen.ReadOnly(ev))
+	}
 	switch answered := ev.Type == histories.OK || f.Declares(ev.F, ev.Error); {
 	case answered && len(f.keys) > 0 && f.resembles(ev):
 		next.keys = f.without(ev, !gen.ReadOnly(ev))
-		if keys := keysOf(ev, !gen.ReadOnly(ev)); ev.Type == histories.OK && len(keys) > 0 {
-			next.served = keys
-		}
 	case answered, ev.Error == string(system.NotLeader):
-	case len(f.keys) == 0, f.misses > 0, pairOf(ev) != nil && pairOf(f.failed) == nil:
+	case len(f.keys) == 0, f.misses >= missesMin, pairOf(ev) != nil && pairOf(f.failed) == nil:
 		next.failed, next.keys, next.misses, next.elsewhere = ev, keysOf(ev, false), 0, false
 	}
 	return &next
