@@ -30,10 +30,10 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 		work = canaries.Follow(work)
 	}
 	if tr.relief() != nil && m.MaxOutage != nil {
-		work = relief.FollowUp(work, *m.MaxOutage, relief.Workload{
+		work = tr.sized(relief.FollowUp(work, *m.MaxOutage, relief.Workload{ // the size of a value depends on its key, which a follow-up may change
 			Declares: tr.requestOptions().Declares, ManyKeys: slices.Contains(m.Variants, variant.ManyKeys),
 			WritesOnce: slices.Contains(m.Variants, variant.WriteOnce) || workload.Of("", m.Workload).WritesOnce,
-		})
+		}))
 	}
 	switch {
 	case len(m.Load) > 0:

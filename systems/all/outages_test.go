@@ -365,6 +365,20 @@ func TestKeysThatAreWrittenAgainAfterTimeoutsStayValid(t *testing.T) {
 	}
 }
 
+// A compare-and-set pads its expected value to the size that belongs to its key.
+func TestFollowUpsKeepTheSizesOfValues(t *testing.T) {
+	for seed := range short.Rounds(uint64(20)) {
+		s, r := subjectOf(anySystem(), "cas", "", seed+1), rand.New(rand.NewPCG(seed, 7))
+		s.Rate, s.Clients, s.Variants = 300, 3, []string{variant.ManyKeys, variant.LargeValues}
+		flaky := func(op histories.Op) bool {
+			return op.F == "write" && op.Time.Duration() < 5*time.Second && r.IntN(5) == 0
+		}
+		if o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "busy", flaky)}); o.Verdict != checker.Valid {
+			t.Error(o)
+		}
+	}
+}
+
 func TestEachClientGetsAFinalRead(t *testing.T) {
 	const clients = 10
 	s := subjectOf(behindOneAddress(), "bank", "", 1)

@@ -26,7 +26,7 @@ func Mean(rate float64, limit time.Duration) float64 {
 
 // Sized returns g with a size for each value, for a run with this seed, rate and time limit. Most
 // values stay small, and a few span many pages. A value has the same size whenever it occurs with a
-// key, so that a compare-and-set finds it.
+// key, so that a compare-and-set finds it. Earlier sizes of an operation are replaced.
 func Sized(g gen.Generator, seed uint64, rate float64, limit time.Duration) gen.Generator {
 	// The sizes have a Lomax distribution. Cut off at sizeMax, its mean is about eight times its median.
 	median := Mean(rate, limit) / 8
@@ -41,9 +41,14 @@ func Sized(g gen.Generator, seed uint64, rate float64, limit time.Duration) gen.
 			sizes = append(sizes, size)
 			return value
 		})
+		ext := map[string]json.RawMessage{}
+		maps.Copy(ext, op.Ext)
+		delete(ext, variant.SizesField)
 		if slices.ContainsFunc(sizes, possible) {
-			ext := map[string]json.RawMessage{variant.SizesField: histories.Encode(sizes)}
-			maps.Copy(ext, op.Ext)
+			ext[variant.SizesField] = histories.Encode(sizes)
+		}
+		op.Ext = nil
+		if len(ext) > 0 {
 			op.Ext = ext
 		}
 		return op
