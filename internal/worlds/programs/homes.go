@@ -22,13 +22,15 @@ type homes struct {
 func newHomes() (*homes, error) {
 	unique := sha256.Sum256(fmt.Append(nil, os.Getpid(), time.Now())) // the simulator replaces crypto/rand
 	h := &homes{root: filepath.Join(os.TempDir(), fmt.Sprintf("torture-nodes-%x", unique[:8]))}
-	if err := os.Mkdir(h.root, 0o700); err != nil {
-		return nil, fmt.Errorf("create the directories of the nodes: %w", err)
-	}
 	guard := exec.Command("/bin/sh", "-c", `trap "" HUP INT TERM; read line || { sleep 1; rm -rf -- "$0"; }`, h.root)
 	proc.OwnGroup(guard)
 	if _, err := guard.StdinPipe(); err == nil && guard.Start() == nil {
 		h.guard = guard // the pipe stays open until Wait, or until torture dies
+	}
+	err := os.Mkdir(h.root, 0o700) // only now, since torture may be killed while the guard starts
+	if err != nil {
+		h.dismissGuard()
+		return nil, fmt.Errorf("create the directories of the nodes: %w", err)
 	}
 	return h, nil
 }
@@ -42,9 +44,14 @@ func (h *homes) of(node string) (string, error) {
 // remove deletes all directories. The processes must have ended.
 func (h *homes) remove() error {
 	err := os.RemoveAll(h.root)
+	h.dismissGuard()
+	return err
+}
+
+// dismissGuard ends the guard, which then removes nothing.
+func (h *homes) dismissGuard() {
 	if h.guard != nil {
-		_ = h.guard.Process.Kill() // it has nothing left to do
+		_ = h.guard.Process.Kill()
 		_ = h.guard.Wait()
 	}
-	return err
 }
