@@ -2,6 +2,7 @@ package all
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -347,6 +348,63 @@ func TestOutageOfOneDirectionOrOfPrefixesIsFound(t *testing.T) {
 				t.Errorf("no events of prefixes for %v: %v", length, o)
 			}
 		}
+	}
+}
+
+// No checker knows these classes of requests.
+func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
+	for name, c := range map[string]struct {
+		workload string
+		variants []string
+		fails    func(histories.Op) bool
+	}{
+		"large writes in a shard": {"register", []string{variant.ManyKeys, variant.LargeValues}, func(op histories.Op) bool { return len(op.Value) > 700 && shardsOf(op, 4)[1] }},
+		"small enqueues":          {"queue", []string{variant.LargeValues}, func(op histories.Op) bool { return op.F == "enqueue" && len(op.Value) < 300 }},
+		"upgrades of read locks in a shard": {"list-append", nil, func(op histories.Op) bool {
+			return slices.ContainsFunc(kinds.Keys(op.F, op.Key, op.Value, true), func(key string) bool {
+				return strings.ContainsAny(key[len(key)-1:], "13579") && strings.Contains(string(op.Value), `["r",`+key+",")
+			})
+		}},
+		"long transactions": {"rw-register", nil, func(op histories.Op) bool { return !gen.ReadOnly(op) && len(as[[]any](op.Value)) > 3 }},
+		"large transfers":   {"bank", nil, func(op histories.Op) bool { return op.F == "transfer" && as[map[string]int](op.Value)["amount"] > 80 }},
+		"deletes in a shard": {"register", []string{variant.Deletes}, func(op histories.Op) bool {
+			return op.F == "delete" && shardsOf(op, 2)[1]
+		}},
+		"releases of a lock": {"lock", nil, func(op histories.Op) bool { return op.F == "release" && shardsOf(op, 2)[1] }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			undecided := 0
+			for seed := range short.Rounds(uint64(20)) {
+				r := rand.New(rand.NewPCG(seed, 8))
+				for kind, store := range map[string]struct {
+					length time.Duration
+					fails  func(histories.Op) bool
+				}{
+					"long": {3 * time.Second, c.fails}, "brief": {800 * time.Millisecond, c.fails},
+					"flaky": {4 * time.Second, func(op histories.Op) bool { // a failed release blocks its lock for a whole lease
+						return op.F != "release" && r.IntN(5+30*int(seed%3)) == 0
+					}},
+					"each shard in turn": {4 * time.Second, func(op histories.Op) bool {
+						since := op.Time.Duration() - 2*time.Second
+						return since%time.Second < 600*time.Millisecond && shardsOf(op, 4)[int(since/time.Second)]
+					}},
+				} {
+					s := subjectOf(anySystem(), c.workload, "", seed+1)
+					s.Rate, s.Clients, s.Variants = 100, 3, c.variants
+					o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "read-only", func(op histories.Op) bool {
+						since := op.Time.Duration() - 2*time.Second
+						return 0 < since && since < store.length && store.fails(op)
+					})})
+					// A transaction may fail at two shards in turn, without a retry in between. One run in twenty may lack a verdict.
+					if kind == "each shard in turn" && o.Verdict == checker.Unknown && undecided == 0 {
+						undecided++
+					} else if (o.Verdict == checker.Valid) == (kind == "long") {
+						t.Errorf("%s: %v", kind, o)
+					}
+				}
+			}
+		})
 	}
 }
 

@@ -38,7 +38,7 @@ type Variant struct {
 
 // All is the table of variants. It must not be changed.
 var All = []Variant{
-	{Name: WriteOnce, Doc: "writes each key once, so that no later write hides a loss", Share: 0.4, OwnKeys: true, Strong: true},
+	{Name: WriteOnce, Doc: "overwrites no acknowledged value, so that no later write hides a loss", Share: 0.4, OwnKeys: true, Strong: true},
 	{Name: ManyKeys, Doc: "uses 200 keys, so that a loss stays visible for longer", Excludes: []string{WriteOnce}, Share: 0.3, OwnKeys: true, Strong: true},
 	{Name: SeveralSets, Doc: "spreads the elements over several sets", Declared: true, Share: 0.5},
 	{Name: LargeValues, Doc: "writes strings of up to 64 KiB besides numbers", Declared: true, Share: 0.4},

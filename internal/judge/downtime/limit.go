@@ -25,7 +25,8 @@ func LimitDeclaration() checker.Declaration {
 // With the limit 0, each other request that fails is an anomaly, but requests may wait.
 func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {
-		found, excused := checker.Find(LimitDeclaration()), unable(timeline.Of(h), needs)
+		line := timeline.Of(h)
+		found, excused := checker.Find(LimitDeclaration()), unable(line, needs)
 		started, ok := o.firstSuccess(h)
 		if !ok {
 			found.Vacuous("no request succeeded, so no outage began")
@@ -57,9 +58,11 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			reported = timeline.Union(reported, []timeline.Period[int]{{From: out.Ops[0], To: out.Ops[1]}})
 		}
 		if limit > 0 && len(reported) == 0 {
-			for _, out := range o.outages(h, &limit, oddsInDoubt) {
+			for _, out := range o.doubtful(h, limit) {
 				if out.Duration-excused.Within(out.From, out.To()).Duration() > limit {
+					out.blame(line)
 					found.Undecided(fmt.Sprintf("%s. That exceeds the limit of %v, but so few requests may have failed by chance: raise --rate", out, limit))
+					break
 				}
 			}
 		}

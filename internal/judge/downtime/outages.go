@@ -154,24 +154,48 @@ func StatOf[T any](stats map[string]any, name string) (value T, found bool) {
 // An outage reaches from the first request that did not get a prompt success to the last. So it is a little shorter than
 // the time for which the system was away: by the distance of two requests, at most.
 func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
-	return o.outages(h, limit, oddsMin)
-}
-
-// outages is Outages with the odds against chance that suffice for a part with many requests.
-func (o Options) outages(h histories.History, limit *time.Duration, odds float64) []Outage {
 	shortest, shortestPart := Shortest, shortestPartial
 	if limit != nil && *limit > 0 {
 		shortest, shortestPart = min(shortest, *limit), min(shortestPart, *limit)
 	}
-	requests := slices.Collect(o.requests(h))
-	usual, groundless, idle := usualService(requests), refusal.Groundless(h), refusal.IdleWatches(h)
+	requests, usual := o.judged(h, shortest)
 	reads, writes, both := meter{requests: "reads", shortest: shortest}, meter{requests: "writes", shortest: shortest}, meter{shortest: shortest}
-	var started request // the latest success that had to wait for its client
-	for i := range requests {
-		r, m := &requests[i], &reads
+	for _, r := range requests {
+		m := &reads
 		if r.write {
 			m = &writes
 		}
+		if r.outcome != refused || usual.serving[server{r.node, r.write}] {
+			m.add(r)
+			both.add(r)
+		}
+	}
+	total := both.outages(nil)
+	unasked := func(o Outage) bool { return usual.hidesReader(o, reads.unserved, writes.unserved) }
+	all := append(append([]Outage{}, slices.DeleteFunc(reads.outages(total), unasked)...), writes.outages(total)...)
+	partial := o.partialOutages(h, requests, all, shortestPart)
+	insistent := func(o Outage) bool { // final operations may ask for nothing but the part that is out
+		return h.Final(o.Ops[0]) && slices.ContainsFunc(partial, func(p Outage) bool { return p.covers(o) })
+	}
+	all = append(slices.DeleteFunc(all, insistent), partial...)
+	slices.SortStableFunc(all, func(a, b Outage) int { return cmp.Compare(a.From, b.From) })
+	if len(all) > 0 {
+		line := timeline.Of(h)
+		for i := range all {
+			all[i].blame(line)
+		}
+	}
+	return all
+}
+
+// judged returns the requests of h, with what only the whole history tells: which refusals have no grounds, and which
+// successes have waited. It also returns the usual service. shortest is the length of the shortest outage.
+func (o Options) judged(h histories.History, shortest time.Duration) ([]request, service) {
+	requests := slices.Collect(o.requests(h))
+	usual, groundless, idle := usualService(requests), refusal.Groundless(h), refusal.IdleWatches(h)
+	var started request // the latest success that had to wait for its client
+	for i := range requests {
+		r := &requests[i]
 		withheld, isIdle := idle[r.end]
 		if isIdle {
 			r.outcome = refused
@@ -186,27 +210,8 @@ func (o Options) outages(h histories.History, limit *time.Duration, odds float64
 		}
 		took := (r.ended - r.began).Duration()
 		r.slow = r.outcome == succeeded && took >= shortest/2 && took >= slowFactor*usual.latency[r.f].median()
-		if r.outcome != refused || usual.serving[server{r.node, r.write}] {
-			m.add(*r)
-			both.add(*r)
-		}
 	}
-	total := both.outages(nil)
-	unasked := func(o Outage) bool { return usual.hidesReader(o, reads.unserved, writes.unserved) }
-	all := append(append([]Outage{}, slices.DeleteFunc(reads.outages(total), unasked)...), writes.outages(total)...)
-	partial := o.partialOutages(h, requests, all, shortestPart, odds)
-	insistent := func(o Outage) bool { // final operations may ask for nothing but the part that is out
-		return h.Final(o.Ops[0]) && slices.ContainsFunc(partial, func(p Outage) bool { return p.covers(o) })
-	}
-	all = append(slices.DeleteFunc(all, insistent), partial...)
-	slices.SortStableFunc(all, func(a, b Outage) int { return cmp.Compare(a.From, b.From) })
-	if len(all) > 0 {
-		line := timeline.Of(h)
-		for i := range all {
-			all[i].blame(line)
-		}
-	}
-	return all
+	return requests, usual
 }
 
 // A server is a node with regard to reads or to writes.
@@ -330,7 +335,7 @@ func (m *meter) outages(total []Outage) (all []Outage) {
 	}
 	pace := (m.last.at - m.first.at).Duration() / time.Duration(m.successes)
 	idle := max(idleMin, idleGaps*pace)
-	began, ended := func(r request) histories.Time { return r.began }, func(r request) histories.Time { return r.ended }
+	began, ended := startOf, func(r request) histories.Time { return r.ended }
 	byBegin := slices.SortedStableFunc(slices.Values(m.unserved), func(a, b request) int { return cmp.Compare(a.began, b.began) })
 	inTotal := map[int]bool{}
 	for _, o := range total {

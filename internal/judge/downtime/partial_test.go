@@ -3,6 +3,7 @@ package downtime
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -248,10 +249,10 @@ func TestClassesOfRequests(t *testing.T) {
 			}
 			return scripted{f: "txn", value: `[["send",1,7],["poll",1,0]]`, err: map[bool]string{true: "fenced"}[during(at)]}
 		},
-		"values from 1024 bytes on of key 1": func(at time.Duration) scripted {
+		"values from 1024 bytes on": func(at time.Duration) scripted {
 			key, size := at/(10*ms)%5, []int{100, 1000, 1500}[at/(10*ms)%3]
 			c := scripted{f: "txn", value: fmt.Sprintf(`[["w",%d,7]]`, key), size: size}
-			if key == 1 && size > 1024 && during(at) {
+			if size > 1024 && during(at) {
 				c.err = "no space"
 			}
 			return c
@@ -260,5 +261,64 @@ func TestClassesOfRequests(t *testing.T) {
 		if all := Outages(everyTenMs(t, script), options, nil); len(all) != 1 || all[0].Part != want || all[0].Duration < 2500*ms {
 			t.Errorf("got %v, want an outage of %s", all, want)
 		}
+	}
+}
+
+// Each key gets one write, so only their common end shows that they wait for the same thing.
+func TestNewKeysWhoseWritesWaitAreInDoubt(t *testing.T) {
+	const from, to = 2 * second, 5 * second
+	for name, c := range map[string]struct {
+		waits func(at time.Duration) time.Duration
+		want  checker.Verdict
+	}{
+		"until the heal": {func(at time.Duration) time.Duration { return to - at }, checker.Unknown},
+		"briefly":        {func(at time.Duration) time.Duration { return min(to-at, second) }, checker.Valid},
+	} {
+		var ops []histories.Op
+		var free [60]time.Duration
+		for n, at := 1, 10*ms; at < 7*second; n, at = n+1, at+10*ms {
+			client := slices.Index(free[:], slices.Min(free[:]))
+			op := histories.Op{Time: histories.Time(at), Process: histories.Process(client), Type: histories.Invoke, F: "write", Node: "n1", Key: histories.Encode(n), Value: histories.Encode(n)}
+			end := op
+			if free[client] = at + ms; n%16 == 0 && from <= at && at < to {
+				free[client] += c.waits(at)
+			}
+			end.Time, end.Type = histories.Time(free[client]), histories.OK
+			ops = append(ops, op, end)
+		}
+		if r := judge(Limit(options, 1500*ms, outage.Needs{}), byTime(t, ops)); r.Verdict != c.want {
+			t.Errorf("%s: got %v (%s)", name, r.Verdict, r.Why)
+		}
+	}
+}
+
+func TestLargeValuesOfOneKeyAreInDoubt(t *testing.T) {
+	h := everyTenMs(t, func(at time.Duration) scripted {
+		key, size := at/(10*ms)%5, []int{100, 1000, 1500}[at/(10*ms)%3]
+		c := scripted{f: "txn", value: fmt.Sprintf(`[["w",%d,7]]`, key), size: size}
+		if key == 1 && size > 1024 && 2*second <= at && at < 5*second {
+			c.err = "no space"
+		}
+		return c
+	})
+	for limit, want := range map[time.Duration]checker.Verdict{2500 * ms: checker.Unknown, 3 * second: checker.Valid} {
+		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
+			t.Errorf("limit %v: got %v (%s)", limit, r.Verdict, r.Why)
+		}
+	}
+}
+
+func BenchmarkLimit(b *testing.B) {
+	for name, s := range map[string]store{
+		"healthy": down(0, 0),
+		"flaky":   failing("busy", func(c call) bool { return c.IntN(5) == 0 }),
+		"down":    failing("refused", func(c call) bool { return c.at%(2*second) > 1100*ms }),
+	} {
+		h := scene{three, 1000, 100 * second, s, nil}.historyOf(b, 1, threeKinds, uniform(100_000))
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				judge(Limit(options, second, outage.Needs{}), h)
+			}
+		})
 	}
 }

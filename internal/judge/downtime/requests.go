@@ -55,7 +55,7 @@ type request struct {
 	f, node, err string
 	write        bool
 	final        bool // it follows the load
-	slow         bool // it succeeded, but may have waited for the system; only Outages sets it
+	slow         bool // it succeeded, but may have waited for the system; only judged sets it
 	outcome      outcome
 	resumed      int // of a redirection that counts as failed: the op that ends the next success; else 0
 }

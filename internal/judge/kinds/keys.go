@@ -40,6 +40,22 @@ func Pair(f string, key, value []byte) []string {
 	return []string{keys[0] + " and " + keys[1]}
 }
 
+// Parts returns the Keys of an invocation, its Pair, and a further name for each key that it both reads and writes.
+func Parts(f string, key, value []byte, written bool) []string {
+	parts := append(Keys(f, key, value, written), Pair(f, key, value)...)
+	if key == nil && bytes.HasPrefix(value, []byte("[[")) {
+		writtenKeys := Keys(f, key, value, true)
+		jsontext.Elements(value, func(step []byte) {
+			part, _ := jsontext.Parts(step)
+			name := string(part[1]) + " read and written"
+			if ReadOnly(f, step) && slices.Contains(writtenKeys, string(part[1])) && !slices.Contains(parts, name) {
+				parts = append(parts, name)
+			}
+		})
+	}
+	return parts
+}
+
 // WithKey returns the key and the value of a write that goes to another key, which is JSON. The write must have a key of
 // its own, or be a transaction of one step.
 func WithKey(key, value []byte, other string) (newKey, newValue []byte) {

@@ -6,6 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/system"
 )
@@ -19,7 +20,7 @@ const (
 	missesMin = 3
 )
 
-// FollowUp returns load with more requests like one that has failed, until one is answered for its key. For comparison, they go to
+// FollowUp returns load with more requests like one that has failed, until a similar one is answered for its key. For comparison, they go to
 // that key and to a served one in turn. A small shard otherwise gets too few requests to tell its outage from chance. A follow-up is
 // another random draw of the load's next operation, so the load might have sent it anyway.
 func FollowUp(load gen.Generator, limit time.Duration, w Workload) gen.Generator {
@@ -45,6 +46,10 @@ type follower struct {
 	served []string // the keys of the latest such request that has succeeded; they suit the comparison best
 	misses int      // searches in a row in which no draw was a follow-up
 
+	class   kinds.Class // of failed, and of the later requests with its error; only an answer within it ends the follow-ups
+	unlike  int         // answers outside it for these keys, since one of them has failed
+	invoked []gen.Op    // the requests in flight, since a completion has another value
+
 	due       histories.Time
 	elsewhere bool              // the next follow-up is one for the comparison
 	rested    bool              // an ordinary request has begun since the latest follow-up
@@ -59,7 +64,7 @@ func (f *follower) Op(ctx gen.Context) (*gen.Op, gen.Generator, histories.Time) 
 	}
 	next := *f
 	next.load = rest
-	if op == nil || len(f.keys) == 0 || f.misses == missesMax {
+	if op == nil || len(f.keys) == 0 || f.misses == missesMax || f.unlike >= missesMax {
 		return op, &next, at
 	}
 	if !f.waiting && f.rested && ctx.Time >= f.due {
@@ -97,19 +102,28 @@ func (f *follower) rekeyed(op gen.Op) gen.Op {
 }
 
 // suits reports whether op may be the next follow-up. Until the pair of the failed write is served, each follow-up writes a pair.
-// If choosy is true, a follow-up for the comparison must name a served key.
+// If choosy is true, a follow-up for the comparison must name a served key, and another must be of the class that fails.
 func (f *follower) suits(op gen.Op, choosy bool) bool {
-	if !f.resembles(op) {
+	switch {
+	case !f.resembles(op), f.followsPair() && pairOf(op) == nil, f.elsewhere == f.isFollowed(op):
 		return false
+	case !choosy:
+		return true
+	case f.elsewhere:
+		return f.followsPair() || len(f.served) == 0 || slices.Contains(keysOf(op, false), f.served[0])
 	}
-	if f.followsPair() {
-		return pairOf(op) != nil && f.elsewhere != slices.Equal(pairOf(op), pairOf(f.failed))
-	}
-	if f.elsewhere && choosy && len(f.served) > 0 && !slices.Contains(keysOf(op, false), f.served[0]) {
-		return false
-	}
-	return f.elsewhere == (len(f.without(op, false)) == len(f.keys))
+	return isPadded(f.failed) || f.class.Includes(classOf(op))
 }
+
+// isFollowed reports whether op goes where the failure was.
+func (f *follower) isFollowed(op gen.Op) bool {
+	if f.followsPair() {
+		return slices.Equal(pairOf(op), pairOf(f.failed))
+	}
+	return len(f.without(op, false)) < len(f.keys)
+}
+
+func isPadded(op gen.Op) bool { return op.Ext[variant.SizesField] != nil }
 
 func (f *follower) followsPair() bool {
 	pair := pairOf(f.failed)
@@ -118,9 +132,11 @@ func (f *follower) followsPair() bool {
 
 func pairOf(op gen.Op) []string { return kinds.Pair(op.F, op.Key, op.Value) }
 
-// keysOf returns the keys that op names, or that it writes, and then the pair of its written keys.
-func keysOf(op gen.Op, written bool) []string {
-	return append(kinds.Keys(op.F, op.Key, op.Value, written), pairOf(op)...)
+// keysOf returns the keys that op names, or that it writes, and then its further parts.
+func keysOf(op gen.Op, written bool) []string { return kinds.Parts(op.F, op.Key, op.Value, written) }
+
+func classOf(op gen.Op) kinds.Class {
+	return kinds.ClassOf(op.F, op.Key, op.Value, op.Ext[variant.SizesField])
 }
 
 // without returns f.keys without the keysOf op.
@@ -132,19 +148,54 @@ func (f *follower) without(op gen.Op, written bool) []string {
 func (f *follower) Update(ctx gen.Context, ev gen.Op) gen.Generator {
 	next := *f
 	next.load = gen.Tell(f.load, ctx, ev)
-	if !ev.Process.Client() || ev.Type == histories.Invoke {
+	if ev.Process.Client() && ev.Type == histories.Invoke {
+		next.invoked = append(slices.Clip(f.invoked), ev)
 		return &next
 	}
-	next.waiting = f.waiting && ev.Process != f.sender
-	if ev.Type == histories.OK && (f.resembles(ev) || len(f.keys) == 0 && !gen.ReadOnly(ev)) {
-		next.served = keysOf(ev, !gen.ReadOnly(ev))
+	i := slices.IndexFunc(f.invoked, func(op gen.Op) bool { return op.Process == ev.Process })
+	if i < 0 {
+		return &next
 	}
-	switch answered := ev.Type == histories.OK || f.Declares(ev.F, ev.Error); {
-	case answered && len(f.keys) > 0 && f.resembles(ev):
-		next.keys = f.without(ev, !gen.ReadOnly(ev))
-	case answered, ev.Error == string(system.NotLeader):
-	case len(f.keys) == 0, f.misses >= missesMin, pairOf(ev) != nil && pairOf(f.failed) == nil:
-		next.failed, next.keys, next.misses, next.elsewhere = ev, keysOf(ev, false), 0, false
+	op := f.invoked[i]
+	op.Error = ev.Error
+	next.invoked, next.waiting = slices.Delete(slices.Clone(f.invoked), i, i+1), f.waiting && ev.Process != f.sender
+	if ev.Type == histories.OK && (f.resembles(op) || len(f.keys) == 0 && !gen.ReadOnly(op)) {
+		next.served = keysOf(op, !gen.ReadOnly(op))
+	}
+	switch {
+	case ev.Type == histories.OK, f.Declares(ev.F, ev.Error):
+		next.noteAnswer(op)
+	case ev.Error != string(system.NotLeader):
+		next.noteFailure(op)
 	}
 	return &next
+}
+
+func (f *follower) noteAnswer(op gen.Op) {
+	if len(f.keys) == 0 || !f.resembles(op) {
+		return
+	}
+	if rest := f.without(op, !gen.ReadOnly(op)); f.class.Includes(classOf(op)) {
+		f.keys = rest
+	} else if len(rest) < len(f.keys) {
+		f.unlike++
+		if isPadded(f.failed) { // no draw changes the size of a value, so only many follow-ups meet the class
+			f.due, f.elsewhere = 0, false
+		}
+	}
+}
+
+func (f *follower) noteFailure(op gen.Op) {
+	similar := f.resembles(op) && op.Error == f.failed.Error
+	if len(f.keys) == 0 || f.unlike >= missesMax || f.unlike > 0 && !similar {
+		f.class = nil
+	}
+	if f.class == nil || f.misses >= missesMin || pairOf(op) != nil && pairOf(f.failed) == nil {
+		f.failed, f.keys, f.misses, f.unlike, f.elsewhere = op, keysOf(op, false), 0, 0, false
+	} else if !similar {
+		return
+	}
+	if f.class = f.class.With(classOf(op)); len(f.without(op, false)) < len(f.keys) {
+		f.unlike = 0
+	}
 }

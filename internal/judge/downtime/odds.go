@@ -1,0 +1,101 @@
+package downtime
+
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/timeline"
+)
+
+// This file tells the streaks of an outage from those of chance.
+
+// prove returns partsOut for the first choice of requests with a result. A shard often fails both reads and writes, and
+// then has more evidence in both. The requests during a total outage prove nothing, since the keys of that time all
+// fail. They count only if many others fail too, as the total outage may then result from that of most parts.
+func (s survey) prove(st streak) int {
+	sameClass := func(u use) bool { return u.write == st.unserved[0].write }
+	outsideTotal := func(u use) bool { return !s.total[u.write].Contains(u.began) }
+	choices := []func(use) bool{func(u use) bool { return sameClass(u) && outsideTotal(u) }, outsideTotal}
+	if s.mostFail(st) {
+		choices = append([]func(use) bool{sameClass, func(use) bool { return true }}, choices...)
+	}
+	for _, selects := range choices {
+		if out := s.partsOut(st, selects); out > 0 {
+			return out
+		}
+	}
+	return 0
+}
+
+// mostFail reports whether many requests of a streak's period fail beside the total outages. Each
+// return of such an outage counts as a failure, since it has absorbed the adjacent ones.
+func (s survey) mostFail(st streak) bool {
+	write := st.unserved[0].write
+	var beside share
+	for _, u := range s.during(st) {
+		if u.write == write && !s.total[write].Contains(u.began) && (u.outcome == succeeded || u.outcome == failed) {
+			beside.add(u.unserved())
+		}
+	}
+	outages := slices.DeleteFunc(slices.Clone(s.total[write]), func(p timeline.Period[histories.Time]) bool { return p.To < st.from || p.From > st.to })
+	return len(outages) > 0 && beside.some+float64(len(outages)-1) >= beside.all*mostFailShare
+}
+
+// during returns the requests that began during a streak.
+func (s survey) during(st streak) []use {
+	first := func(t histories.Time) int {
+		return sort.Search(len(s.uses), func(i int) bool { return s.uses[i].began >= t })
+	}
+	return s.uses[first(st.from):first(st.to+1)]
+}
+
+// partsOut returns the number of parts that were out during a streak, or 0 if chance may explain it. It reads the
+// selected requests of that period, at the nodes that served any such request then. Two tests must pass:
+//
+//   - So many unserved requests are unusual for their kinds of operations.
+//   - One rate of failures for the unserved parts and another for the rest fit far better than a common rate. This
+//     likelihood-ratio test charges for the choice of the parts, so that keys with a single request prove nothing.
+func (s survey) partsOut(st streak, selects func(use) bool) int {
+	period := s.during(st)
+	serving, served := map[server]bool{}, map[string]bool{}
+	for _, u := range period {
+		if selects(u) && u.outcome == succeeded && (!u.slow || u.ended < st.to) {
+			serving[server{u.node, u.write}] = true
+			for _, part := range u.parts {
+				served[part] = served[part] || u.ended < st.to // else it may have waited too, if only briefly
+			}
+		}
+	}
+	period = slices.DeleteFunc(slices.Clone(period), func(u use) bool {
+		return !selects(u) || !serving[server{u.node, u.write}]
+	})
+	isOut := map[string]bool{} // has each part that got a request
+	for _, u := range period {
+		for _, part := range u.parts {
+			isOut[part] = isOut[part] || u.unserved() && !served[part]
+		}
+	}
+	var parts, common, within, rest share
+	for _, out := range isOut { // the order makes no difference
+		parts.add(out)
+	}
+	surprise := 0.0
+	for _, u := range period {
+		common.add(u.unserved())
+		if slices.ContainsFunc(u.parts, func(part string) bool { return isOut[part] }) {
+			within.add(u.unserved())
+			if u.unserved() {
+				surprise -= math.Log((s.usual[u.f].some + 1) / (s.usual[u.f].all + 2))
+			}
+		} else {
+			rest.add(u.unserved())
+		}
+	}
+	gain := parts.logLikelihood() + within.logLikelihood() + rest.logLikelihood() - common.logLikelihood()
+	if !isOut[st.part] || within.some*rest.all <= rest.some*within.all || min(gain, surprise) < math.Log(oddsMin) {
+		return 0
+	}
+	return int(parts.some)
+}
