@@ -30,10 +30,14 @@ func (tr *Trial) mainPhase(start histories.Time, canaries *canary.Phase) gen.Gen
 		work = canaries.Follow(work)
 	}
 	if tr.relief() != nil && m.MaxOutage != nil {
-		work = tr.sized(relief.FollowUp(work, *m.MaxOutage, relief.Workload{ // the size of a value depends on its key, which a follow-up may change
+		w := relief.Workload{
 			Declares: tr.requestOptions().Declares, ManyKeys: slices.Contains(m.Variants, variant.ManyKeys),
 			WritesOnce: slices.Contains(m.Variants, variant.WriteOnce) || workload.Of("", m.Workload).WritesOnce,
-		}))
+		}
+		work = relief.FollowUp(work, *m.MaxOutage, w)
+		if w.ManyKeys { // a compare-and-set expects the size that belongs to a key, which a follow-up may change
+			work = tr.sized(work)
+		}
 	}
 	switch {
 	case len(m.Load) > 0:

@@ -358,8 +358,9 @@ func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
 		variants []string
 		fails    func(histories.Op) bool
 	}{
-		"large writes in a shard": {"register", []string{variant.ManyKeys, variant.LargeValues}, func(op histories.Op) bool { return len(op.Value) > 700 && shardsOf(op, 4)[1] }},
-		"small enqueues":          {"queue", []string{variant.LargeValues}, func(op histories.Op) bool { return op.F == "enqueue" && len(op.Value) < 300 }},
+		"large writes in a shard":             {"register", []string{variant.ManyKeys, variant.LargeValues}, func(op histories.Op) bool { return len(op.Value) > 700 && shardsOf(op, 4)[1] }},
+		"large writes of new keys in a shard": {"register", []string{variant.WriteOnce, variant.LargeValues}, func(op histories.Op) bool { return len(op.Value) > 700 && shardsOf(op, 4)[1] }},
+		"small enqueues":                      {"queue", []string{variant.LargeValues}, func(op histories.Op) bool { return op.F == "enqueue" && len(op.Value) < 300 }},
 		"upgrades of read locks in a shard": {"list-append", nil, func(op histories.Op) bool {
 			return slices.ContainsFunc(kinds.Keys(op.F, op.Key, op.Value, true), func(key string) bool {
 				return strings.ContainsAny(key[len(key)-1:], "13579") && strings.Contains(string(op.Value), `["r",`+key+",")
@@ -409,15 +410,27 @@ func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
 }
 
 func TestKeysThatAreWrittenAgainAfterTimeoutsStayValid(t *testing.T) {
-	for workload, variants := range map[string][]string{"register": {variant.WriteOnce}, "long-fork": nil} {
+	for workload, variants := range map[string][]string{"register": {variant.WriteOnce, variant.LargeValues}, "long-fork": nil} {
 		for seed := range short.Rounds(uint64(20)) {
 			s, r := subjectOf(anySystem(), workload, "", seed+1), rand.New(rand.NewPCG(seed, 6))
 			s.Rate, s.Clients, s.Variants = 100, 20, variants
 			timesOut := func(op histories.Op) bool {
 				return !gen.ReadOnly(op) && op.Time.Duration() < 2500*time.Millisecond && r.IntN(20) == 0
 			}
-			if o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Info, "timeout", timesOut)}); o.Verdict != checker.Valid {
+			o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Info, "timeout", timesOut)})
+			if o.Verdict != checker.Valid {
 				t.Errorf("%s: %v", workload, o)
+			}
+			written := map[string]bool{}
+			for _, op := range o.history.All() {
+				if op.Type != histories.OK || !op.Process.Client() || gen.ReadOnly(op) || op.Time.Duration() > 2500*time.Millisecond {
+					continue
+				}
+				key := kinds.Keys(op.F, op.Key, op.Value, true)[0]
+				if written[key] {
+					t.Errorf("%s, seed %d: op %d overwrites an acknowledged value", workload, seed+1, op.Index)
+				}
+				written[key] = true
 			}
 		}
 	}

@@ -61,7 +61,7 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			for _, out := range o.doubtful(h, limit) {
 				if out.Duration-excused.Within(out.From, out.To()).Duration() > limit {
 					out.blame(line)
-					found.Undecided(fmt.Sprintf("%s. That exceeds the limit of %v, but so few requests may have failed by chance: raise --rate", out, limit))
+					found.Undecided(fmt.Sprintf("%s. That exceeds the limit of %v, unless they were served between these attempts: look up the op in the servers' logs, or raise --rate", out, limit))
 					break
 				}
 			}

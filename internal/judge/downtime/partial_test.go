@@ -308,6 +308,27 @@ func TestLargeValuesOfOneKeyAreInDoubt(t *testing.T) {
 	}
 }
 
+// Each key is served together with another one of its shard, so only pairs of keys show the outage.
+func TestWritesOfManyKeysAcrossShardsAreInDoubt(t *testing.T) {
+	h := everyTenMs(t, func(at time.Duration) scripted {
+		keys := [][]int{{0, 2}, {1, 3}, {0, 1}, {0, 2}, {1, 3}, {0, 1, 2}}[at/(10*ms)%6]
+		var steps [][]any
+		for _, key := range keys {
+			steps = append(steps, []any{"w", key, 7})
+		}
+		c := scripted{f: "txn", value: string(histories.Encode(steps))}
+		if keys[0]%2 != keys[1]%2 && 2*second <= at && at < 5*second {
+			c.err = "no coordinator"
+		}
+		return c
+	})
+	for limit, want := range map[time.Duration]checker.Verdict{2500 * ms: checker.Unknown, 3 * second: checker.Valid} {
+		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
+			t.Errorf("limit %v: got %v (%s)", limit, r.Verdict, r.Why)
+		}
+	}
+}
+
 func BenchmarkLimit(b *testing.B) {
 	for name, s := range map[string]store{
 		"healthy": down(0, 0),

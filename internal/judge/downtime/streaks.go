@@ -33,13 +33,15 @@ type survey struct {
 type share struct{ some, all float64 }
 
 func (s *share) add(counts bool) {
-	if s.all++; counts {
+	s.all++
+	if counts {
 		s.some++
 	}
 }
 
 func (s *share) remove(counts bool) {
-	if s.all--; counts {
+	s.all--
+	if counts {
 		s.some--
 	}
 }

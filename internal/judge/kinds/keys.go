@@ -27,22 +27,22 @@ func Keys(f string, key, value []byte, written bool) []string {
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" })
 }
 
-// Pair returns one name, such as "3 and 4", for an invocation that writes exactly two keys, and otherwise none. A write
-// that spans two shards may fail although each of them serves. So may the transfers in one direction.
-func Pair(f string, key, value []byte) []string {
+// Pairs returns a name, such as "3 and 4", for each two neighbors among the keys that an invocation writes. A write that
+// spans two shards may fail although each of them serves, and then has such a pair. So may the transfers in one direction.
+func Pairs(f string, key, value []byte) (pairs []string) {
 	keys := Keys(f, key, value, true)
-	if len(keys) != 2 {
-		return nil
-	}
-	if f == "transfer" && keys[0] != string(jsontext.Field(value, "from")) {
+	if f == "transfer" && len(keys) > 0 && keys[0] != string(jsontext.Field(value, "from")) {
 		slices.Reverse(keys)
 	}
-	return []string{keys[0] + " and " + keys[1]}
+	for i := 1; i < len(keys); i++ {
+		pairs = append(pairs, keys[i-1]+" and "+keys[i])
+	}
+	return pairs
 }
 
-// Parts returns the Keys of an invocation, its Pair, and a further name for each key that it both reads and writes.
+// Parts returns the Keys of an invocation, its Pairs, and a further name for each key that it both reads and writes.
 func Parts(f string, key, value []byte, written bool) []string {
-	parts := append(Keys(f, key, value, written), Pair(f, key, value)...)
+	parts := append(Keys(f, key, value, written), Pairs(f, key, value)...)
 	if key == nil && bytes.HasPrefix(value, []byte("[[")) {
 		writtenKeys := Keys(f, key, value, true)
 		jsontext.Elements(value, func(step []byte) {

@@ -1,6 +1,8 @@
 package relief
 
 import (
+	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -95,6 +97,10 @@ func (f *follower) rekeyed(op gen.Op) gen.Op {
 	case !f.resembles(op) || gen.ReadOnly(op) || op.F == "cas":
 	case !f.elsewhere && (f.ManyKeys || f.WritesOnce):
 		op.Key, op.Value = kinds.WithKey(op.Key, op.Value, f.keys[0])
+		if f.WritesOnce { // the success of a value of another size would use up the key
+			op.Ext = maps.Clone(f.failed.Ext)
+			maps.DeleteFunc(op.Ext, func(field string, _ json.RawMessage) bool { return field != variant.SizesField })
+		}
 	case f.ManyKeys && len(f.served) > 0 && f.served[0] != f.keys[0]:
 		op.Key, op.Value = kinds.WithKey(op.Key, op.Value, f.served[0])
 	}
@@ -130,7 +136,14 @@ func (f *follower) followsPair() bool {
 	return pair != nil && slices.Contains(f.keys, pair[0])
 }
 
-func pairOf(op gen.Op) []string { return kinds.Pair(op.F, op.Key, op.Value) }
+// pairOf returns the only pair of a write of two keys, or nil.
+func pairOf(op gen.Op) []string {
+	pairs := kinds.Pairs(op.F, op.Key, op.Value)
+	if len(pairs) != 1 {
+		return nil
+	}
+	return pairs
+}
 
 // keysOf returns the keys that op names, or that it writes, and then its further parts.
 func keysOf(op gen.Op, written bool) []string { return kinds.Parts(op.F, op.Key, op.Value, written) }
@@ -175,7 +188,7 @@ func (f *follower) noteAnswer(op gen.Op) {
 	if len(f.keys) == 0 || !f.resembles(op) {
 		return
 	}
-	if rest := f.without(op, !gen.ReadOnly(op)); f.class.Includes(classOf(op)) {
+	if rest := f.without(op, !gen.ReadOnly(op)); f.WritesOnce || f.class.Includes(classOf(op)) {
 		f.keys = rest
 	} else if len(rest) < len(f.keys) {
 		f.unlike++
@@ -195,7 +208,8 @@ func (f *follower) noteFailure(op gen.Op) {
 	} else if !similar {
 		return
 	}
-	if f.class = f.class.With(classOf(op)); len(f.without(op, false)) < len(f.keys) {
+	f.class = f.class.With(classOf(op))
+	if len(f.without(op, false)) < len(f.keys) {
 		f.unlike = 0
 	}
 }
