@@ -214,7 +214,7 @@ func failover(b *builder) {
 	}
 	b.strike(k, leader)
 	b.beginHealing(followers)
-	b.awaitSuccessor(leaseMax)
+	b.awaitSuccessor(LeaseMax)
 	b.awaitWrites(between(b, 20, 100), patience)
 }
 

@@ -68,8 +68,8 @@ var sequences = []sequence{
 	{name: "churn", round: churn, nodes: 3, needs: []kinds{interruptions}, helps: []kinds{interruptions, delay}, hasty: true},
 }
 
-// leaseMax is the longest wait for a failover. Leases of a minute are common.
-const leaseMax = 75 * time.Second
+// LeaseMax is the longest wait for a failover. Leases of a minute are common.
+const LeaseMax = 75 * time.Second
 
 // Names returns the names of all sequences.
 func Names() (names []string) {
@@ -104,7 +104,7 @@ func DefaultBudget(name string) string {
 // Overtime returns for how long a run may go on after its time limit, to finish its last round.
 func Overtime(name string) time.Duration {
 	if name == "failover" {
-		return leaseMax + 40*time.Second
+		return LeaseMax + 40*time.Second
 	}
 	return 40 * time.Second
 }

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/run/hunt"
@@ -80,6 +83,22 @@ func TestWhichFailoversCountAsTested(t *testing.T) {
 		inVain := !c.tested && c.state == store.Complete
 		if (coverage.Shortfall.Needs > needed) != inVain {
 			t.Errorf("%s: the hunt needs %v, and needed %v before the run", name, coverage.Shortfall.Needs, needed)
+		}
+	}
+}
+
+func TestShardWithoutReplicasIsTestedAfterAWholeLease(t *testing.T) {
+	for away, tested := range map[time.Duration]bool{sequence.LeaseMax: true, 10 * time.Second: false} {
+		q := NewQueue(planOfDatabase(t, 3), shareFrom(0))
+		m, ops := q.Manifest(q.Next()), injection("partition", "n1", true)
+		for _, node := range []string{"n2", "n3"} {
+			for _, event := range []histories.Type{histories.Invoke, histories.OK} {
+				ops = append(ops, histories.Op{Time: histories.Time(away), Type: event, F: "add", Node: node})
+			}
+		}
+		q.Done(hunt.Seed{Seed: m.Seed, Verdict: checker.Vacuous}, &conduct.Outcome{Manifest: m, State: store.Complete, History: historyOf(t, ops)})
+		if had := q.Coverage().Had; slices.Contains(had, workload.LossyFailover.Name()) != tested {
+			t.Errorf("away for %v: tested are %q", away, had)
 		}
 	}
 }
