@@ -9,6 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/data/variant"
 	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/run/conduct"
@@ -17,7 +18,10 @@ import (
 )
 
 // planOfDatabase returns the plan for a database with that many servers, and a built-in client.
-func planOfDatabase(t *testing.T, servers int) *Plan {
+func planOfDatabase(t *testing.T, servers int) *Plan { return planOfWorkload(t, servers, "") }
+
+// planOfWorkload is planOfDatabase with a workload that the user has named.
+func planOfWorkload(t *testing.T, servers int, name string) *Plan {
 	s := system.System{Name: "db", Database: "postgres://app@/app"}
 	for i := range servers {
 		n := system.Node{Name: fmt.Sprint("n", i+1), Role: "db", Image: system.Image{Ref: "db"}, Port: 5432, Data: []string{"/data"}}
@@ -26,7 +30,7 @@ func planOfDatabase(t *testing.T, servers int) *Plan {
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
-	given := store.Manifest{System: true}
+	given := store.Manifest{System: true, Workload: name}
 	if servers == 1 {
 		given.Budget, given.Nemesis = atAll, []string{"kill", "power", "stop"}
 	}
@@ -55,6 +59,17 @@ func TestDatabaseBeginsWithItsLikeliestLosses(t *testing.T) {
 			}
 			if short := q.Coverage().Shortfall; short != nil {
 				t.Errorf("%d servers, in the end: %v", servers, short)
+			}
+		}
+	}
+}
+
+func TestLikeliestLossesReachSeveralShards(t *testing.T) {
+	p := planOfWorkload(t, 3, "set")
+	for first := range uint64(10) {
+		for _, m := range (model{}).hunt(t, NewQueue(p, shareFrom(first*1000)), len(likeliestLosses)) {
+			if !slices.Contains(m.Variants, variant.SeveralSets) {
+				t.Errorf("seed %d has a single set", m.Seed)
 			}
 		}
 	}

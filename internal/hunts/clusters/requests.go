@@ -154,6 +154,9 @@ func drawVariants[T any](r *rand.Rand, offered map[string]T, l lead) (chosen []s
 	if l.rots {
 		drawn = append(drawn, variant.WriteOnce)
 	}
+	if l.first { // a single set lies in one shard, and the failover may hit another
+		drawn = append(drawn, variant.SeveralSets)
+	}
 	helps := map[string]bool{variant.WriteOnce: l.loses, variant.ManyKeys: l.loses, variant.Compactions: l.loses, variant.LargeValues: l.tears}
 	for _, name := range variant.Names(offered) {
 		throttles := l.lags && name == variant.Compactions // its writers take turns, so a laggard misses little
