@@ -3,6 +3,7 @@ package sequence
 import (
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
@@ -20,13 +21,14 @@ type note struct {
 	Hush      bool     `json:"hush,omitempty"`    // see fault.hush
 	Covered   bool     `json:"covered,omitempty"` // enough operations had succeeded under faults of this kind
 
-	InCompaction int `json:"in-compaction,omitempty"` // see fault.inCompaction
+	InCompaction int           `json:"in-compaction,omitempty"` // see fault.inCompaction
+	Election     time.Duration `json:"election,omitempty"`      // the longest wait so far that ended with a known successor
 }
 
 func (r *runner) noteFor(f fault) note {
 	n := note{Round: r.round, Completed: r.completed, Hush: f.hush, Covered: r.covered(f.Kind), InCompaction: f.inCompaction}
 	if !r.blind() {
-		n.Leader = r.leader()
+		n.Leader, n.Election = r.leader(), r.election
 	}
 	for _, other := range r.faults {
 		if other.pending() {
@@ -64,15 +66,23 @@ type Summary struct {
 
 // Summarize returns the summary of h, a history with the named sequence.
 func Summarize(name string, h histories.History) Summary {
+	n := lastNote(h)
+	return Summary{name, n.Round, n.Completed}
+}
+
+// LongestElection returns the longest time for which the sequence of h waited until it saw a new leader, or 0 if it saw none.
+func LongestElection(h histories.History) time.Duration { return lastNote(h).Election }
+
+func lastNote(h histories.History) note {
 	for i := h.Len() - 1; i >= 0; i-- {
 		if !h.Process(i).Nemesis() || h.Type(i) != histories.Invoke {
 			continue
 		}
 		if n, ok := noteOf(h.At(i)); ok {
-			return Summary{name, n.Round, n.Completed}
+			return n
 		}
 	}
-	return Summary{Name: name}
+	return note{}
 }
 
 func (s Summary) String() string {

@@ -71,6 +71,9 @@ var sequences = []sequence{
 // LeaseMax is the longest wait for a failover. Leases of a minute are common.
 const LeaseMax = 75 * time.Second
 
+// PromptElection is the longest election that suits the other sequences. They wait twice as long, since elections vary.
+const PromptElection = electionMax / 2
+
 // Names returns the names of all sequences.
 func Names() (names []string) {
 	for _, s := range sequences {

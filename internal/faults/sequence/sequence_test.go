@@ -66,6 +66,9 @@ func TestFailoverOutlastsALease(t *testing.T) {
 	if s := Summarize("failover", h); s.Completed != 1 || len(w.leaders) != 2 || length(h) > time.Minute {
 		t.Errorf("%v in %v, with the leaders %v", s, length(h), w.leaders)
 	}
+	if got := LongestElection(h); (got - w.election).Abs() > time.Second {
+		t.Errorf("the election took %v: want about %v", got, w.election)
+	}
 	w.election, w.TimeLimit, w.seed = 70*time.Second, length(h), 1
 	if w.run(w.Replay(scriptOf(h), load())); len(w.leaders) != 2 {
 		t.Errorf("a replay with a longer lease has the leaders %v", w.leaders)
@@ -77,6 +80,15 @@ func TestNoFailoverCostsOneWait(t *testing.T) {
 	w.election, w.TimeLimit = time.Hour, 2*time.Minute
 	if s := Summarize("failover", w.play()); s.Completed != 0 || s.Rounds < 10 {
 		t.Error(s)
+	}
+}
+
+func TestElectionShortensALaterWaitInVain(t *testing.T) {
+	w := partitioned(t, "failover", 0)
+	w.electionsMax = 1
+	h := w.play()
+	if s := Summarize("failover", h); s.Completed != 1 || s.Rounds < 2 || length(h) > w.TimeLimit+electionMax {
+		t.Errorf("%v in %v", s, length(h))
 	}
 }
 

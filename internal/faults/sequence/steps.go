@@ -134,10 +134,13 @@ func (b *builder) awaitService(ro role) {
 }
 
 // awaitSuccessor waits until another node leads, and abandons the round if none does. After one wait in
-// vain, the system gets only as long as its elections have taken. If nothing shows the leader, the
-// wait lasts for a random time, and until a write succeeds.
+// vain, the system gets only as long as its elections have taken. One election shortens the wait for a lease.
+// If nothing shows the leader, the wait lasts for a random time, and until a write succeeds.
 func (b *builder) awaitSuccessor(limit time.Duration) {
 	guess := between(b, time.Second, limit/2)
+	if b.election > 0 && !b.blind() {
+		limit = min(limit, max(electionMax, 3*b.election))
+	}
 	b.add(func(r *runner) status {
 		now := r.leader()
 		elected := now != "" && !slices.Contains(r.rivals, now)

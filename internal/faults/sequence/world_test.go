@@ -32,7 +32,8 @@ type world struct {
 	logs       string        // a trigger that fires with each operation of a client; "": none
 	unhealed   bool          // no cure is confirmed
 
-	firstPoints int // crash points of the first start; 0: crashes there are refused
+	electionsMax int // 0: any number
+	firstPoints  int // crash points of the first start; 0: crashes there are refused
 
 	rand    *rand.Rand
 	active  []nemesis.Fault
@@ -116,6 +117,7 @@ func (w *world) elect(now histories.Time) []histories.Player {
 	switch up := where(w.Nodes, w.up); {
 	case w.up(w.leader):
 		w.lost = now
+	case w.electionsMax > 0 && len(w.leaders) > w.electionsMax:
 	case 2*len(up) >= len(w.Nodes) && now >= w.lost.Add(w.election):
 		w.leader = oneOf(w.rand, preferring(up, func(n string) bool { return slices.Contains(w.current, n) })...)
 		w.leaders = append(w.leaders, w.leader)

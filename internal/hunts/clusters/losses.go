@@ -5,10 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/faults/sequence"
 	"github.com/torture-harness/torture/internal/hunts/hunts"
 	"github.com/torture-harness/torture/internal/workloads/workload"
 	"github.com/torture-harness/torture/nemesis"
@@ -53,15 +50,6 @@ func (q *Queue) noteLoss(l *lane, s hunt.Seed, o *conduct.Outcome, verified bool
 	if verified && outlasted && !q.overlooks(l.lead.defect) {
 		q.exposed[l.lead.defect] = true
 	}
-}
-
-// outlastsLease reports whether a fault of h lasted for the longest wait for a failover. The shards of a cluster may
-// lack replicas, although several nodes take writes.
-func outlastsLease(h histories.History) bool {
-	line := timeline.Of(h)
-	return slices.ContainsFunc(line.Faults, func(f timeline.Fault) bool {
-		return !f.Failed && (line.Time(f.Possibly.To)-line.Time(f.Possibly.From)).Duration() >= sequence.LeaseMax
-	})
 }
 
 // shortfall returns the likely losses that the hunt has not tested so far, or nil.

@@ -38,9 +38,7 @@ type Queue struct {
 	untried   []hunts.Fault
 	snapshots snapshotRates
 
-	failsOver bool // some run suggests that the leader can change
-	// These are set once a run has waited for a new leader, and once one has waited as long as a lease may last.
-	awaitedElection, awaitedLease bool
+	elections
 
 	toleratedFlip bool // in some run, a node did not refuse a file with a flipped bit
 
@@ -173,13 +171,8 @@ func byPosition(lanes []*lane) []*lane {
 	return lanes
 }
 
-// vainProspect is the prospect of a run that waits for a failover, in a system that has shown none.
+// vainProspect is the prospect of a run that waits for a failover, in a system that has shown none in time.
 const vainProspect = 0.05
-
-// waitsInVain reports whether the runs of l wait for a new leader, although earlier runs have waited as long without one.
-func (q *Queue) waitsInVain(l lead) bool {
-	return l.elects && !q.failsOver && (q.awaitedLease || q.awaitedElection && !l.awaitsLease)
-}
 
 // best returns the first of the offered seeds of l that have the highest worth.
 func (q *Queue) best(l *lane) *candidate {
@@ -252,7 +245,7 @@ func (q *Queue) noteFaults(l lead, s hunt.Seed, o *conduct.Outcome) {
 	_, endedEarly := loadend.Of(o.History)
 	ranInFull := s.Error == "" && !endedEarly
 	if l.elects && l.sequence == f.sequence && mayDepose && ranInFull {
-		q.awaitedElection, q.awaitedLease = true, q.awaitedLease || l.awaitsLease
+		q.noteWait(l, o.History)
 	}
 }
 
