@@ -85,15 +85,20 @@ func primaryLines(s failover.Summary) (lines []string) {
 	return lines
 }
 
-// longestOutages returns a line about the longest outage of writes, and one about that of reads.
+// longestOutages returns a line about the longest outage of writes, one about that of reads, and one about a doubtful outage.
 func longestOutages(in Input, s failover.Summary) (lines []string) {
 	all, _ := downtime.OutagesIn(in.Result.Stats)
 	all = slices.SortedStableFunc(slices.Values(all), func(a, b downtime.Outage) int { return cmp.Compare(b.Duration, a.Duration) })
+	line := func(o downtime.Outage) string {
+		return fmt.Sprintf("%s for %s, from %s to %s", o.Subject(), o.Length(), timeOfDay(s.At(o.From)), timeOfDay(s.At(o.To())))
+	}
 	for _, requests := range []string{"writes", "reads"} {
 		if i := slices.IndexFunc(all, func(o downtime.Outage) bool { return o.Requests == requests }); i >= 0 {
-			o := all[i]
-			lines = append(lines, fmt.Sprintf("%s for %s, from %s to %s", o.Subject(), o.Length(), timeOfDay(s.At(o.From)), timeOfDay(s.At(o.To()))))
+			lines = append(lines, line(all[i]))
 		}
+	}
+	if doubt, found := downtime.DoubtIn(in.Result); found {
+		lines = append(lines, "possibly "+line(doubt))
 	}
 	if lines == nil {
 		return []string{fmt.Sprintf("none of %v or more", downtime.Shortest)}

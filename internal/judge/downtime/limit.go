@@ -20,6 +20,20 @@ func LimitDeclaration() checker.Declaration {
 	return checker.Declaration{Name: "outages", Doc: "no outage is longer than --max-outage", Kinds: names, Timely: names, Records: true}
 }
 
+// doubtStat is the name under which the Stats of Limit have the period that makes its verdict Unknown.
+const doubtStat = "doubtful-outage"
+
+// DoubtIn returns the period of r that may be an outage above the limit, although Outages does not list it.
+func DoubtIn(r checker.Result) (out Outage, found bool) {
+	for _, part := range r.Parts {
+		out, found = DoubtIn(part)
+		if found {
+			return out, true
+		}
+	}
+	return StatOf[Outage](r.Stats, doubtStat)
+}
+
 // Limit returns the checker of the longest outage that a run allows. Time does not count while faults take away what
 // the system needs. The verdict is Unknown if an outage has no known end, and so may exceed the limit.
 // With the limit 0, each other request that fails is an anomaly, but requests may wait.
@@ -61,6 +75,7 @@ func Limit(o Options, limit time.Duration, needs outage.Needs) checker.Checker {
 			for _, out := range o.doubtful(h, limit) {
 				if out.Duration-excused.Within(out.From, out.To()).Duration() > limit {
 					out.blame(line)
+					found.Stats[doubtStat] = out
 					found.Undecided(fmt.Sprintf("%s. That exceeds the limit of %v, unless they were served between these attempts: look up the op in the servers' logs, or raise --rate", out, limit))
 					break
 				}

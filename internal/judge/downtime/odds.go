@@ -51,6 +51,9 @@ func (s survey) during(st streak) []use {
 	return s.uses[first(st.from):first(st.to+1)]
 }
 
+// A partState is what one period shows of a part.
+type partState struct{ asked, served, out bool }
+
 // partsOut returns the number of parts that were out during a streak, or 0 if chance may explain it. It reads the
 // selected requests of that period, at the nodes that served any such request then. Two tests must pass:
 //
@@ -58,33 +61,44 @@ func (s survey) during(st streak) []use {
 //   - One rate of failures for the unserved parts and another for the rest fit far better than a common rate. This
 //     likelihood-ratio test charges for the choice of the parts, so that keys with a single request prove nothing.
 func (s survey) partsOut(st streak, selects func(use) bool) int {
-	period := s.during(st)
-	serving, served := map[server]bool{}, map[string]bool{}
+	period, serving := s.during(st), map[server]bool{}
+	states := s.states
+	defer func() {
+		for _, u := range period {
+			for _, id := range u.ids {
+				states[id] = partState{}
+			}
+		}
+	}()
 	for _, u := range period {
-		if selects(u) && u.outcome == succeeded && (!u.slow || u.ended < st.to) {
+		if u.outcome == succeeded && (!u.slow || u.ended < st.to) && selects(u) {
 			serving[server{u.node, u.write}] = true
-			for _, part := range u.parts {
-				served[part] = served[part] || u.ended < st.to // else it may have waited too, if only briefly
+			for _, id := range u.ids {
+				states[id].served = states[id].served || u.ended < st.to // else it may have waited too, if only briefly
 			}
 		}
 	}
-	period = slices.DeleteFunc(slices.Clone(period), func(u use) bool {
-		return !selects(u) || !serving[server{u.node, u.write}]
-	})
-	isOut := map[string]bool{} // has each part that got a request
-	for _, u := range period {
-		for _, part := range u.parts {
-			isOut[part] = isOut[part] || u.unserved() && !served[part]
+	var counted []*use
+	var parts, common, within, rest share
+	for i, u := range period {
+		if !serving[server{u.node, u.write}] || !selects(u) {
+			continue
+		}
+		counted = append(counted, &period[i])
+		for _, id := range u.ids {
+			state := &states[id]
+			if !state.asked {
+				state.asked, parts.all = true, parts.all+1
+			}
+			if u.unserved() && !state.served && !state.out {
+				state.out, parts.some = true, parts.some+1
+			}
 		}
 	}
-	var parts, common, within, rest share
-	for _, out := range isOut { // the order makes no difference
-		parts.add(out)
-	}
 	surprise := 0.0
-	for _, u := range period {
+	for _, u := range counted {
 		common.add(u.unserved())
-		if slices.ContainsFunc(u.parts, func(part string) bool { return isOut[part] }) {
+		if slices.ContainsFunc(u.ids, func(id int) bool { return states[id].out }) {
 			within.add(u.unserved())
 			if u.unserved() {
 				surprise -= math.Log((s.usual[u.f].some + 1) / (s.usual[u.f].all + 2))
@@ -94,7 +108,8 @@ func (s survey) partsOut(st streak, selects func(use) bool) int {
 		}
 	}
 	gain := parts.logLikelihood() + within.logLikelihood() + rest.logLikelihood() - common.logLikelihood()
-	if !isOut[st.part] || within.some*rest.all <= rest.some*within.all || min(gain, surprise) < math.Log(oddsMin) {
+	own, known := s.ids[st.part]
+	if !known || !states[own].out || within.some*rest.all <= rest.some*within.all || min(gain, surprise) < math.Log(oddsMin) {
 		return 0
 	}
 	return int(parts.some)

@@ -40,6 +40,7 @@ const (
 type use struct {
 	*request
 	parts []string
+	ids   []int // their numbers in a survey
 }
 
 // partialOutages returns the partial outages that no other outage covers. total has the other outages.
@@ -59,10 +60,10 @@ func (o Options) partialOutages(h histories.History, requests []request, total [
 		if r.f == "watch" && r.begin < r.end && refusal.StreamOf(h, r.begin) == refusal.AnyKey {
 			keys = []string{refusal.AnyKey}
 		}
-		byKind, byKey = append(byKind, use{r, kindsOfRequest(h, *r, keys)}), append(byKey, use{r, keys})
-		byKeyOf[r.f] = append(byKeyOf[r.f], use{r, keys})
+		byKind, byKey = append(byKind, use{request: r, parts: kindsOfRequest(h, *r, keys)}), append(byKey, use{request: r, parts: keys})
+		byKeyOf[r.f] = append(byKeyOf[r.f], use{request: r, parts: keys})
 		if r.write {
-			bySize = append(bySize, use{r, sizesReached(h, r.begin)})
+			bySize = append(bySize, use{request: r, parts: sizesReached(h, r.begin)})
 		}
 	}
 	all := slices.Clone(total)

@@ -280,7 +280,8 @@ func TestNewKeysWhoseWritesWaitAreInDoubt(t *testing.T) {
 			client := slices.Index(free[:], slices.Min(free[:]))
 			op := histories.Op{Time: histories.Time(at), Process: histories.Process(client), Type: histories.Invoke, F: "write", Node: "n1", Key: histories.Encode(n), Value: histories.Encode(n)}
 			end := op
-			if free[client] = at + ms; n%16 == 0 && from <= at && at < to {
+			free[client] = at + ms
+			if n%16 == 0 && from <= at && at < to {
 				free[client] += c.waits(at)
 			}
 			end.Time, end.Type = histories.Time(free[client]), histories.OK
@@ -288,6 +289,17 @@ func TestNewKeysWhoseWritesWaitAreInDoubt(t *testing.T) {
 		}
 		if r := judge(Limit(options, 1500*ms, outage.Needs{}), byTime(t, ops)); r.Verdict != c.want {
 			t.Errorf("%s: got %v (%s)", name, r.Verdict, r.Why)
+		}
+	}
+}
+
+func wantDoubtOfThreeSeconds(t *testing.T, h histories.History) {
+	t.Helper()
+	for limit, want := range map[time.Duration]checker.Verdict{2500 * ms: checker.Unknown, 3 * second: checker.Valid} {
+		r := judge(checker.All("run", Limit(options, limit, outage.Needs{})), h)
+		doubt, _ := DoubtIn(r)
+		if r.Verdict != want || (doubt.Duration > limit) != (want == checker.Unknown) {
+			t.Errorf("limit %v: got %v (%s), with the doubt %v", limit, r.Verdict, r.Why, doubt)
 		}
 	}
 }
@@ -301,11 +313,7 @@ func TestLargeValuesOfOneKeyAreInDoubt(t *testing.T) {
 		}
 		return c
 	})
-	for limit, want := range map[time.Duration]checker.Verdict{2500 * ms: checker.Unknown, 3 * second: checker.Valid} {
-		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
-			t.Errorf("limit %v: got %v (%s)", limit, r.Verdict, r.Why)
-		}
-	}
+	wantDoubtOfThreeSeconds(t, h)
 }
 
 // Each key is served together with another one of its shard, so only pairs of keys show the outage.
@@ -322,11 +330,7 @@ func TestWritesOfManyKeysAcrossShardsAreInDoubt(t *testing.T) {
 		}
 		return c
 	})
-	for limit, want := range map[time.Duration]checker.Verdict{2500 * ms: checker.Unknown, 3 * second: checker.Valid} {
-		if r := judge(Limit(options, limit, outage.Needs{}), h); r.Verdict != want {
-			t.Errorf("limit %v: got %v (%s)", limit, r.Verdict, r.Why)
-		}
-	}
+	wantDoubtOfThreeSeconds(t, h)
 }
 
 func BenchmarkLimit(b *testing.B) {

@@ -27,6 +27,9 @@ type survey struct {
 	total  map[bool]timeline.Periods[histories.Time] // the outages of all reads and of all writes, by request.write
 	pauses []histories.Time                          // the times at which the load has paused or ended
 	usual  map[string]*share                         // by kind of operation: the unserved requests
+
+	ids    map[string]int // the number of each part
+	states []partState    // by that number; zero outside of partsOut
 }
 
 // A share counts some requests among all.
@@ -58,13 +61,21 @@ func (s share) logLikelihood() (sum float64) {
 
 func surveyOf(uses []use, total []Outage) survey {
 	slices.SortStableFunc(uses, func(a, b use) int { return cmp.Compare(a.began, b.began) })
-	s := survey{uses: uses, total: map[bool]timeline.Periods[histories.Time]{}, usual: map[string]*share{}}
+	s := survey{uses: uses, total: map[bool]timeline.Periods[histories.Time]{}, usual: map[string]*share{}, ids: map[string]int{}}
 	for _, o := range total {
 		write := o.Requests == "writes"
 		s.total[write] = timeline.Union(s.total[write], []timeline.Period[histories.Time]{{From: o.From, To: o.To()}})
 	}
 	busyUntil := histories.Time(0)
 	for i, u := range uses {
+		for _, part := range u.parts {
+			id, known := s.ids[part]
+			if !known {
+				id = len(s.states)
+				s.ids[part], s.states = id, append(s.states, partState{})
+			}
+			uses[i].ids = append(uses[i].ids, id)
+		}
 		busyUntil = max(busyUntil, u.ended)
 		if i+1 == len(uses) || uses[i+1].began > busyUntil.Add(idleMin) {
 			s.pauses = append(s.pauses, busyUntil)
