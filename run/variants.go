@@ -75,11 +75,13 @@ func (tr *Trial) variantMisfit(name string, others []string) string {
 
 // FitClient settles the variants of the trial, given those that its client supports. It drops the
 // drawn variants that the client lacks, and returns an error for any other. If the trial's transactions
-// have no model yet, they get the one that the server of a built-in client promises. Call it before Plan.
+// have no model yet, they get the one that the server of a built-in client promises. The workload gets enough keys
+// for the shards of that server. Call it before Plan.
 func (tr *Trial) FitClient(supports []string) error {
-	m := &tr.Manifest
+	m, server := &tr.Manifest, database.DeclaredIn(supports)
+	tr.params.Spread = server.Spread
 	if m.Model == "" && realsystem.TakesIsolationModel(tr.Workload) {
-		m.Model = database.PromisedModel(supports)
+		m.Model = server.Model
 		tr.params.Model = m.Model
 	}
 	lacks := func(name string) bool {

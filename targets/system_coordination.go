@@ -95,7 +95,7 @@ func leasedLocks(serving int) Workload {
 		}},
 		Ops: func(p Params) gen.Generator {
 			var sections []gen.Generator
-			for i := range objects {
+			for i := range p.objects() {
 				// The first lock is nearly always held, so that each fault meets a hold.
 				sections = append(sections, section(p.nthKey(i), i > 0))
 			}
@@ -111,7 +111,7 @@ func leasedLocks(serving int) Workload {
 		LastWrites: func(p Params) gen.Generator {
 			acquire := func(i, _ int) gen.Op { return gen.Op{F: "acquire", Key: p.nthKey(i), Value: leaseValue} }
 			return onlyTests(p, testSender{refusals: []system.NoEffect{held}}, func(nodes []string) []testRequest {
-				return atEachNode(nodes, testsPerNode, objects, acquire)
+				return atEachNode(nodes, testsPerNode, p.objects(), acquire)
 			})
 		},
 	}.judged(func() checker.Checker { return lock.New(lock.Options{Fenced: true, LeaseTime: lease - leaseMargin}) })
@@ -134,7 +134,7 @@ func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) 
 	}
 	answered := func(done gen.Op) bool { return done.Type == histories.OK || refused(done) }
 	clients, open := slices.Repeat([]gen.Share{{Threads: 1}}, n), false
-	for i := range objects {
+	for i := range p.objects() {
 		key := p.nthKey(i)
 		if acquired[string(key)] {
 			continue
@@ -151,7 +151,7 @@ func lastAcquires(p Params, n int, leaseValue json.RawMessage, finals []gen.Op) 
 
 // counters returns the workload counter. Its adds are positive, so that a counter which only grows
 // can serve it, and lost adds cannot cancel each other.
-// Each add increases one of five counters by 1 to 5.
+// Each add increases one of a few counters by 1 to 5.
 func counters() Workload {
 	key := json.RawMessage(`"k0"`)
 	lastAdd := func(key string, n int) gen.Op {
@@ -170,7 +170,7 @@ func counters() Workload {
 		},
 		Ops: func(p Params) gen.Generator {
 			var all []gen.Generator
-			for i := range objects {
+			for i := range p.objects() {
 				add := gen.Func("add", func(ctx gen.Context) any { return 1 + ctx.Rand().IntN(few) })
 				all = append(all, gen.Map(func(op gen.Op) gen.Op {
 					op.Key = p.nthKey(i)
@@ -179,7 +179,7 @@ func counters() Workload {
 			}
 			return gen.Mix(all...)
 		},
-		Final:      func(p Params, _ string) []FinalOp { return p.readsOfKeys(objects) },
+		Final:      func(p Params, _ string) []FinalOp { return p.readsOfKeys(p.objects()) },
 		LastWrites: lastWrites{objects: onFirstKeys(lastAdd), opaque: true}.generator,
 	}.judged(func() checker.Checker { return object.Counter(object.CounterOptions{Strict: true}) })
 }

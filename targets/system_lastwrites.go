@@ -282,9 +282,9 @@ func unusedKey(reads []gen.Op) (number int) {
 
 // onFirstKeys returns a function for lastWrites.objects that writes to the first few keys of the final reads.
 func onFirstKeys(write func(key string, n int) gen.Op) func(Params, []gen.Op) []func(int) gen.Op {
-	return func(_ Params, reads []gen.Op) (all []func(int) gen.Op) {
+	return func(p Params, reads []gen.Op) (all []func(int) gen.Op) {
 		keys := keysIn(reads)
-		for _, key := range keys[:min(len(keys), objects)] {
+		for _, key := range keys[:min(len(keys), p.objects())] {
 			all = append(all, func(n int) gen.Op { return write(key, n) })
 		}
 		return all

@@ -44,7 +44,7 @@ const (
 // registerOps returns the operations of the workload register or cas under the variants in p. plain is
 // gen.Register or gen.CAS.
 func registerOps(p Params, plain func(gen.KeyDist, int) gen.Generator, perKey int) gen.Generator {
-	keys := p.KeyDist(gen.Uniform(objects))
+	keys := p.KeyDist(gen.Uniform(p.objects()))
 	if p.has(variant.ManyKeys) {
 		keys = gen.Uniform(manyKeys)
 	}
@@ -119,7 +119,6 @@ func (g *writeOnce) Update(_ gen.Context, ev gen.Op) gen.Generator {
 }
 
 // withSeveralSets returns the workload w of one set with the variant several-sets. No element is added to two sets.
-// The variant has five sets.
 func (w Workload) withSeveralSets() Workload {
 	var keyed []system.Request
 	for _, r := range w.Requests {
@@ -133,11 +132,11 @@ func (w Workload) withSeveralSets() Workload {
 			return ops(p)
 		}
 		var sets []gen.Generator
-		for k := range objects {
+		for k := range p.objects() {
 			sets = append(sets, gen.Map(func(op gen.Op) gen.Op {
 				op.Key = keyFromZero(k)
 				if n, adds := jsontext.Integer(op.Value); adds {
-					op.Value = histories.Encode(int(n)*objects + k)
+					op.Value = histories.Encode(int(n)*p.objects() + k)
 				}
 				return op
 			}, ops(p)))
@@ -148,7 +147,7 @@ func (w Workload) withSeveralSets() Workload {
 		if !p.has(variant.SeveralSets) {
 			return final(p, node)
 		}
-		for k := range objects {
+		for k := range p.objects() {
 			reads = append(reads, FinalOp{Op: gen.Op{F: "read", Key: keyFromZero(k)}})
 		}
 		return reads

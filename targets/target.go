@@ -163,6 +163,8 @@ type Params struct {
 	// FirstKey is the number of the workload's first key. It is not 0 at a system that already runs,
 	// so that a run does not meet the data of earlier ones.
 	FirstKey int
+	// Spread is the number of consecutive keys that reach each shard of the system, or 0 if that is unknown.
+	Spread int
 	// Model is the consistency model that the system must satisfy, if the workload has a Model.
 	// "" stands for the target's own guarantees.
 	Model string
@@ -175,6 +177,9 @@ type Params struct {
 
 // has reports whether the named variant is in effect.
 func (p Params) has(variant string) bool { return slices.Contains(p.Variants, variant) }
+
+// objects returns the number of registers, sets, counters or locks that clients use at the same time.
+func (p Params) objects() int { return max(objects, p.Spread) }
 
 // KeyDist returns the distribution of keys that p.Keys names, such as zipfian. The
 // argument own is the workload's own distribution. The result has as many keys, unless

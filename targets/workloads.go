@@ -49,7 +49,7 @@ func Registers(perKey int) Workload {
 	w.Model, w.Models = func(Params) string { return "" }, registers.Models()
 	w.Ops = func(p Params) gen.Generator {
 		if registers.OfSessions(p.Model) {
-			return registers.Sessions(p.KeyDist(gen.Uniform(objects)))
+			return registers.Sessions(p.KeyDist(gen.Uniform(p.objects())))
 		}
 		return ops(p)
 	}

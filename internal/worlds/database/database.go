@@ -79,6 +79,8 @@ type Survey struct {
 	Notes []string
 	// Model is the consistency model that the server promises for the transactions of this run, as package txn names it.
 	Model string
+	// Spread is the number of consecutive keys that reach each shard. It is 0 if the server shows no shards.
+	Spread int
 }
 
 // Misconfigured is an error that lasts until the user changes something: a wrong password, a missing right, an

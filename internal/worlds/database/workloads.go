@@ -2,6 +2,7 @@ package database
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/torture-harness/torture/checker/txn"
@@ -63,18 +64,23 @@ func LevelFor(model string) dburl.Level {
 	return dburl.Serializable
 }
 
-// promisePrefix begins the name by which a client declares Survey.Model among its variants.
-const promisePrefix = "promises "
+// These prefixes begin the names by which a client declares the fields of a Survey among its variants.
+const promisePrefix, spreadPrefix = "promises ", "spread "
 
-// Declared returns the names that describe the server beside the client's variants. PromisedModel reads them.
-func (s Survey) Declared() []string { return []string{promisePrefix + s.Model} }
+// Declared returns the names that describe the server beside the client's variants. DeclaredIn reads them.
+func (s Survey) Declared() []string {
+	return []string{promisePrefix + s.Model, spreadPrefix + strconv.Itoa(s.Spread)}
+}
 
-// PromisedModel returns the Survey.Model among the names that a client supports, or "" if there is none.
-func PromisedModel(supports []string) string {
+// DeclaredIn returns the Survey, without its notes, among the names that a client supports.
+func DeclaredIn(supports []string) (s Survey) {
 	for _, name := range supports {
 		if model, ok := strings.CutPrefix(name, promisePrefix); ok {
-			return model
+			s.Model = model
+		}
+		if number, ok := strings.CutPrefix(name, spreadPrefix); ok {
+			s.Spread, _ = strconv.Atoi(number)
 		}
 	}
-	return ""
+	return s
 }

@@ -250,18 +250,6 @@ func (l *link) neighbour(host, port string) string {
 	return net.JoinHostPort(cmp.Or(strings.Trim(host, "[]"), own), port)
 }
 
-// slotOf returns the slot of a key with a hash tag: the tag's CRC16 (XMODEM) modulo 16384, as the
-// specification of Redis Cluster defines it.
-func slotOf(key string) (crc uint16) {
-	for _, b := range []byte(key[strings.Index(key, "{")+1 : strings.Index(key, "}")]) {
-		crc ^= uint16(b) << 8
-		for range 8 {
-			crc = crc<<1 ^ crc>>15*0x1021
-		}
-	}
-	return crc % 16384
-}
-
 // Close closes all connections.
 func (c *client) Close() error {
 	for _, l := range c.links {

@@ -93,16 +93,33 @@ func TestClusterOfOneBehindAForward(t *testing.T) {
 	}
 }
 
-func TestFiveSetsLieInThreeShards(t *testing.T) {
-	for _, firstKey := range []int{0, 10000000e6, 54321987e6, 97591256e6} {
-		shards := map[int]bool{}
-		for i := range 5 {
-			r, err := plan("torture_1:", "set", histories.Op{F: "read", Key: histories.Encode(fmt.Sprint("k", firstKey+i))})
-			must(t, err)
-			shards[int(slotOf(r.keys[0]))*3/16384] = true
-		}
-		if len(shards) != 3 {
-			t.Errorf("the sets from k%d on lie in the shards %v, want all three", firstKey, shards)
+func TestConsecutiveKeysReachEachShard(t *testing.T) {
+	for shards := 1; shards <= 64; shards++ {
+		for layout, shardOf := range map[string]func(slot uint16) int{
+			"equal": func(slot uint16) int { return int(slot) * shards / slotCount },
+			"the last has taken a part of each": func(slot uint16) int {
+				position := int(slot) * (shards - 1)
+				if position%slotCount < slotCount/shards {
+					return shards - 1
+				}
+				return position / slotCount
+			},
+		} {
+			spread := spreadOver(func(slot uint16) string { return fmt.Sprint(shardOf(slot)) })
+			if layout == "equal" && spread > 2*shards+shards/4 {
+				t.Errorf("%d equal shards need %d keys", shards, spread)
+			}
+			for _, firstKey := range []int{0, 980, 10000000e6, 54321987e6 + 35, 97591256e6} {
+				reached := map[int]bool{}
+				for i := range spread {
+					r, err := plan("torture_1:", "set", histories.Op{F: "read", Key: histories.Encode(fmt.Sprint("k", firstKey+i))})
+					must(t, err)
+					reached[shardOf(slotOf(r.keys[0]))] = true
+				}
+				if len(reached) != shards && spread < spreadMax {
+					t.Errorf("%s: %d keys from k%d on reach %d of %d shards", layout, spread, firstKey, len(reached), shards)
+				}
+			}
 		}
 	}
 }

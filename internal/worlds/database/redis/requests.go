@@ -25,9 +25,9 @@ type request struct {
 	result func(replies []any) (any, error)
 }
 
-// key adds a key to r, and returns it. In a cluster, the tag decides on its slot.
-func (r *request) key(tag, suffix string) string {
-	r.keys = append(r.keys, r.prefix+"{"+tag+"}"+suffix)
+// key adds a key of the named object to r, and returns it. In a cluster, the keys of an object share a slot.
+func (r *request) key(object, suffix string) string {
+	r.keys = append(r.keys, r.prefix+tagged(object)+suffix)
 	return r.keys[len(r.keys)-1]
 }
 

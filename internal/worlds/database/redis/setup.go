@@ -45,6 +45,9 @@ func (c *client) Setup(ctx context.Context, _ int) error {
 	if err == nil && l.mode == "cluster" {
 		err = c.learnSpares(ctx, l)
 	}
+	if err == nil && l.mode == "cluster" && !slices.Contains(singleSlot, c.endpoint.Workload) {
+		c.survey.Spread, err = l.spread(ctx)
+	}
 	if err == nil {
 		return nil
 	}

@@ -142,11 +142,14 @@ func TestCluster(t *testing.T) {
 
 	c := at(t, nodes[0].URL, "register")
 	must(t, c.Setup(t.Context(), 1))
+	if got := c.Survey().Spread; got != 5 {
+		t.Errorf("three shards need %d keys, want 5", got)
+	}
 	own := "" // a register of the first primary
 	for i := range 12 {
 		name := fmt.Sprint("k", i)
 		expect(t, c, "write "+name+" 1 → ok 1")
-		key := c.prefix() + "{" + name + "}"
+		key := c.prefix() + tagged(name)
 		if got, want := fmt.Sprint("(integer) ", slotOf(key)), nodes[0].Admin("CLUSTER KEYSLOT "+key); got != want {
 			t.Errorf("the slot of %s is %s, want %s", key, got, want)
 		}
