@@ -62,8 +62,22 @@ const (
 	leaseMargin = 100 * time.Millisecond
 	holdTime    = 20 * time.Millisecond
 
-	held system.NoEffect = "held" // the answer to an acquire of a lock that has a holder
+	releaseAttempts = 4
+
+	held      system.NoEffect = "held"       // the answer to an acquire of a lock that has a holder
+	notHolder system.NoEffect = "not-holder" // the answer to a release after the end of its lease
 )
+
+// releasing returns the attempts of a release, each after holdTime. A holder that gave up at the first
+// failure would block its lock for a whole lease, and so cause an outage itself.
+func releasing(release gen.Op, attempts int) gen.Generator {
+	return gen.Seq(gen.Sleep(holdTime), gen.Then(release, func(done gen.Op) gen.Generator {
+		if done.Type != histories.Fail || done.Error == string(notHolder) || attempts == 1 {
+			return nil
+		}
+		return releasing(release, attempts-1)
+	}))
+}
 
 // leasedLocks returns the workload lock. A release names its hold by the token, so a client needs
 // no state. serving is the number of nodes that serve clients, or 0 if all do.
@@ -77,7 +91,7 @@ func leasedLocks(serving int) Workload {
 			if done.Type != histories.OK || !releases {
 				return nil
 			}
-			return gen.Seq(gen.Sleep(holdTime), gen.Of(gen.Op{F: "release", Key: key, Value: done.Value}))
+			return releasing(gen.Op{F: "release", Key: key, Value: done.Value}, releaseAttempts)
 		})
 	}
 	return Workload{
@@ -88,7 +102,7 @@ func leasedLocks(serving int) Workload {
 			Key: key, Value: leaseValue, Results: examples(`7`), Validate: requireInteger, Refusals: []system.NoEffect{held},
 		}, {
 			F: "release", Doc: "frees the lock if it is still held with the token in the value",
-			Key: key, Value: json.RawMessage(`7`), Refusals: []system.NoEffect{"not-holder"},
+			Key: key, Value: json.RawMessage(`7`), Refusals: []system.NoEffect{notHolder},
 		}, {
 			F: "locked", Doc: "returns whether the lock is held; it only shows that the node answers",
 			Key: key, Results: examples(`true`, `false`),

@@ -383,9 +383,7 @@ func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
 					fails  func(histories.Op) bool
 				}{
 					"long": {3 * time.Second, c.fails}, "brief": {800 * time.Millisecond, c.fails},
-					"flaky": {4 * time.Second, func(op histories.Op) bool { // a failed release blocks its lock for a whole lease
-						return op.F != "release" && r.IntN(5+30*int(seed%3)) == 0
-					}},
+					"flaky": {4 * time.Second, func(histories.Op) bool { return r.IntN(5+30*int(seed%3)) == 0 }},
 					"each shard in turn": {4 * time.Second, func(op histories.Op) bool {
 						since := op.Time.Duration() - 2*time.Second
 						return since%time.Second < 600*time.Millisecond && shardsOf(op, 4)[int(since/time.Second)]
@@ -397,7 +395,7 @@ func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
 						since := op.Time.Duration() - 2*time.Second
 						return 0 < since && since < store.length && store.fails(op)
 					})})
-					// A transaction may fail at two shards in turn, without a retry in between. One run in twenty may lack a verdict.
+					// A transaction may fail at two shards in turn, and its retry may miss the gap between them. One run in twenty may lack a verdict.
 					if kind == "each shard in turn" && o.Verdict == checker.Unknown && undecided == 0 {
 						undecided++
 					} else if (o.Verdict == checker.Valid) == (kind == "long") {
