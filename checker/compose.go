@@ -10,7 +10,6 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // All returns a checker that runs every part and combines their Results. The verdict is
@@ -51,13 +50,12 @@ func (r *Result) conclude() {
 	if len(r.Parts) == 0 {
 		r.Verdict, r.Why = Vacuous, "there is nothing to check"
 	}
-	parts := slices.DeleteFunc(slices.Clone(r.Parts), func(part Result) bool { return reason.ShareOf(part.Stats) != "" })
-	for _, part := range parts {
+	for _, part := range r.Parts {
 		r.Verdict = Worse(r.Verdict, part.Verdict)
 	}
 	if r.Verdict == Valid {
 		var doubts []string
-		for _, part := range parts {
+		for _, part := range r.Parts {
 			doubts = union(doubts, nonEmpty(part.Unproven))
 		}
 		r.Unproven = strings.Join(doubts, "; ")
@@ -66,7 +64,7 @@ func (r *Result) conclude() {
 		return
 	}
 	reasons := r.reasons()
-	for _, part := range parts {
+	for _, part := range r.Parts {
 		if part.Verdict == r.Verdict && part.Why != "" {
 			own := slices.Clone(part.reasons())
 			own[0].Why = part.Checker + ": " + own[0].Why

@@ -112,7 +112,7 @@ func newExploreTarget(a *app, t targets.Target) *cobra.Command {
 	help.General(fs.Lookup("nodes"), fs.Lookup("nodes").Usage+" (default 3, or the target's smallest cluster)")
 	fs.VisitAll(func(flag *pflag.Flag) {
 		added := *flag
-		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return spec.Spelled(own).Name == flag.Name }) {
+		if slices.ContainsFunc(t.Flags, func(own targets.Flag) bool { return own.Name == flag.Name }) {
 			added.Name = "explore-" + flag.Name // a flag of the target has the same name in all commands
 		}
 		cmd.Flags().AddFlag(&added)
@@ -129,7 +129,7 @@ func newExploreTarget(a *app, t targets.Target) *cobra.Command {
 // options returns the options of the search. The bug and the target's flags decide the bounds that
 // the user has not given.
 func (f *exploreFlags) options(t targets.Target) explore.Options {
-	o, usual := f.Options, explore.Defaults(t, f.Bug, t.Stored(f.own.given()))
+	o, usual := f.Options, explore.Defaults(t, f.Bug, f.own.given())
 	o.Flags, o.Workload, o.Memory = usual.Flags, cmp.Or(o.Workload, usual.Workload), int64(f.gigabytes)<<30
 	o.Forbidden = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Forbidden, o.Until))))
 	if !*f.given["nodes"] {
@@ -155,7 +155,7 @@ func (a *app) explore(ctx context.Context, t targets.Target, o explore.Options) 
 	if err := o.Check(t); err != nil {
 		return err
 	}
-	fmt.Fprintf(fitted(a.stderr), "exploring %s%s: %s\n", t.Name, spec.When(t.Spelled(changedFlags(t, o))), o.Bounds)
+	fmt.Fprintf(fitted(a.stderr), "exploring %s%s: %s\n", t.Name, spec.When(changedFlags(t, o)), o.Bounds)
 	if b, _ := t.Bug(o.Bug); b.Explored.Beyond != "" {
 		a.warn("note: a search hardly finds this bug, since %s. %s hunt finds it", b.Explored.Beyond, a.torture())
 	}

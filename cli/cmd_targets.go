@@ -187,7 +187,7 @@ func (con console) showTarget(out io.Writer, t targets.Target) {
 		if len(r.Plays) > 0 {
 			about += "; plays " + join(r.Plays)
 		}
-		about += spec.When(t.Spelled(r.When))
+		about += spec.When(r.When)
 		rows = append(rows, [2]string{r.Name, about})
 	}
 	section("ROLES (--aim)")
@@ -197,7 +197,7 @@ func (con console) showTarget(out io.Writer, t targets.Target) {
 	section("WORKLOADS (--workload)")
 	fmt.Fprintln(out, "  So many operations must succeed in the whole run, and while each kind of fault is in force.")
 	for _, p := range t.Promises {
-		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(spec.When(t.Spelled(p.When))+" "+under(p.Under, t.Offered())))})
+		rows = append(rows, [2]string{p.Workload, fmt.Sprintf("%s; %s", p.Guarantee, strings.TrimSpace(spec.When(p.When)+" "+under(p.Under, t.Offered())))})
 	}
 	section("PROMISES")
 	if slices.ContainsFunc(t.Offered(), faultkind.NeedsFiles) {
@@ -208,12 +208,12 @@ func (con console) showTarget(out io.Writer, t targets.Target) {
 		fmt.Fprintf(out, "  Promises under power hold with --writeback %s. Those under disk hold for all its shapes.\n", join(models))
 	}
 	for _, s := range t.Serves {
-		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(spec.When(t.Spelled(s.When)))})
+		rows = append(rows, [2]string{s.Doc, strings.TrimSpace(spec.When(s.When))})
 	}
 	section("SERVED WHILE OTHER NODES ARE OUT OF SERVICE")
 	for _, p := range t.Permits {
 		doc := p.Doc
-		if only := strings.TrimLeft(spec.When(t.Spelled(p.When))+after(p.Under), " ,"); only != "" {
+		if only := strings.TrimLeft(spec.When(p.When)+after(p.Under), " ,"); only != "" {
 			doc += " Only " + only + "."
 		}
 		rows = append(rows, [2]string{p.Anomaly, doc})
@@ -231,9 +231,8 @@ func (con console) showTarget(out io.Writer, t targets.Target) {
 	for _, f := range t.Flags {
 		drawn := ""
 		if f.Drawn {
-			drawn = "; hunts pick " + join(spec.Spelled(f).Values)
+			drawn = "; hunts pick " + join(f.Values)
 		}
-		f = spec.Spelled(f)
 		rows = append(rows, [2]string{"--" + f.Name, fmt.Sprintf("%s: %s (default %s%s)", f.Doc, f.Takes(), cmp.Or(f.Default, "none"), drawn)})
 	}
 	section("FLAGS")

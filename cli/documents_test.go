@@ -15,7 +15,6 @@ import (
 
 	checkers "github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/workloads/maelstrom"
 	"github.com/torture-harness/torture/targets/all"
@@ -172,7 +171,7 @@ func TestPagesAreWhole(t *testing.T) {
 	for _, target := range all.Targets() {
 		want := section("targets.md", target.Name)
 		for _, f := range target.Flags {
-			want("\n\\| `--" + spec.Spelled(f).Name + "`")
+			want("\n\\| `--" + f.Name + "`")
 		}
 		for _, b := range target.Bugs {
 			found := "\\[`" + strings.Join(b.Anomalies, "`\\S+, \\[`") + "`\\S+"

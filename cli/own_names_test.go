@@ -56,7 +56,7 @@ func TestOwnFlagWins(t *testing.T) {
 		_, p := parse(t, c.target, c.command, c.target.Name)
 		var names []string
 		for _, f := range p.flags {
-			names = append(names, f.Name, f.Former)
+			names = append(names, f.Name)
 		}
 		for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" }) {
 			for _, own := range []struct {

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/cli/internal/help"
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -59,7 +58,7 @@ func targetHelp(command string, t targets.Target, topics ...string) string {
 func ownFlags(t targets.Target) string {
 	var names []string
 	for _, f := range t.Flags {
-		names = append(names, spec.Spelled(f).Name)
+		names = append(names, f.Name)
 	}
 	return strings.Join(names, " ")
 }

@@ -111,20 +111,3 @@ func TestDisksOfARun(t *testing.T) {
 		}
 	}
 }
-
-// Replays and shrinking begin with the stored manifest, which decides the rules of the disks.
-func TestReplayKeepsItsDisks(t *testing.T) {
-	trial := func(m store.Manifest) store.Manifest {
-		m.World, m.Nemesis = worldkind.Containers.Name, []string{"power"}
-		tr, err := run.NewTrial(redis.Target, m, nil, containers.Options{}.Place())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return tr.Manifest
-	}
-	for want, m := range []store.Manifest{{Version: 4}, {Version: 4, DiskVersion: 1}, {}} {
-		if got := trial(trial(m)).DiskVersion; got != want {
-			t.Errorf("a manifest of version %d gets disks of version %d, want %d", m.Version, got, want)
-		}
-	}
-}

@@ -24,9 +24,9 @@ const takesList = "list"
 // An assignment is a value that a command line gives to a setting.
 type assignment struct {
 	setting setting
-	value   string      // in one spelling, so that 60s equals 1m
-	flag    *pflag.Flag // which may be a former name of the setting
-	text    string      // as the user wrote it
+	value   string // in one spelling, so that 60s equals 1m
+	flag    *pflag.Flag
+	text    string // as the user wrote it
 }
 
 // A setting has one value. It is a flag, or one name in a flag such as --env NAME=VALUE.

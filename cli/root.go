@@ -138,7 +138,7 @@ func (a *app) execute() (code int) {
 	a.separateSystems()
 	root := newTopLevel(a)
 	a.subcommands.addFor(root, a.args)
-	args := joinSwitches(a.withProgramTarget(root, a.args), a.catalogue())
+	args := append([]string{}, a.withProgramTarget(root, a.args)...) // for nil, cobra would take os.Args
 	root.SetArgs(args)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		err := output.CheckFlags(cmd.Flags()) // noteRepeats parses them again

@@ -22,7 +22,7 @@ var rewrite = flag.Bool("rewrite", false, "update the expected output in testdat
 // details are the scripts that -short leaves out. The others still have each command, except for completion, share, and the searches such as explore.
 var details = []string{
 	"check_causal", "check_classify", "check_copy", "check_forms", "check_guess", "check_incomplete", "check_jepsen", "check_malformed", "check_minimal", "check_model", "check_order", "check_report", "check_stdin", "convert_verdict",
-	"bench", "completion", "dryrun", "explore", "former_flags", "invalid_run", "kinds", "matrix", "names", "no_engine", "outside", "repeated_flags", "schedule", "schedule_malformed", "selftest", "share", "small_cluster", "systems", "trigger", "upgrade", "vacuous",
+	"bench", "completion", "dryrun", "explore", "invalid_run", "kinds", "matrix", "names", "no_engine", "outside", "repeated_flags", "schedule", "schedule_malformed", "selftest", "share", "small_cluster", "systems", "trigger", "upgrade", "vacuous",
 }
 
 // TestScripts executes each script in testdata/script, in a folder with the files

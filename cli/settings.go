@@ -79,9 +79,6 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 func (p *specParser) define(f spec.Flag) {
 	flag := f.Define(&p.bound)
 	p.cmd.Flags().AddFlag(flag)
-	if f.Former != "" {
-		renamed(p.cmd.Flags(), f.Former, f.Name)
-	}
 	if f.General != "" {
 		help.General(flag, f.General)
 	}

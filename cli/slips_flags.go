@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -89,7 +88,7 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 func (ad adviser) ownerOfFlag(cmd *cobra.Command, name string) string {
 	var sameTarget, commands, owners []string
 	for _, t := range ad.catalogue {
-		if slices.ContainsFunc(t.Flags, func(f targets.Flag) bool { return spec.Spelled(f).Name == name }) {
+		if slices.ContainsFunc(t.Flags, func(f targets.Flag) bool { return f.Name == name }) {
 			owners = append(owners, t.Name)
 		}
 	}
@@ -136,4 +135,15 @@ func flagOf(cmd *cobra.Command, name string) *pflag.Flag {
 		return f
 	}
 	return nil
+}
+
+// misspells reports whether word is value, or differs from it by a slip: a few wrong or missing
+// letters, their order or their case. A path with a separator or a dot is no such word.
+func misspells(word, value string) bool {
+	if word = strings.ToLower(word); strings.ContainsAny(word, `/\.`) {
+		return false
+	}
+	letters := func(s string) []rune { return slices.Sorted(slices.Values([]rune(s))) }
+	near := len(word) >= 3 && targets.Closest(word, []string{value}) != "" // Closest accepts every prefix, even "s"
+	return near || slices.Equal(letters(word), letters(value))
 }

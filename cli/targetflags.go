@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/cli/internal/help"
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -20,8 +19,7 @@ type targetFlags []*pflag.Flag
 // enum shares its name, with a flag that takes a value.
 func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added targetFlags) {
 	fs := cmd.Flags()
-	for _, stored := range t.Flags {
-		flag := spec.Spelled(stored)
+	for _, flag := range t.Flags {
 		own := &pflag.Flag{Name: flag.Name, Usage: targetFlagUsage(flag), Value: &targetFlag{flag, flag.Default}, DefValue: flag.Default}
 		if flag.Type == "bool" {
 			own.NoOptDefVal = "true"
@@ -32,9 +30,6 @@ func (a *app) addTargetFlags(cmd *cobra.Command, t targets.Target) (added target
 			own, other = other, nil
 		}
 		added = append(added, own)
-		if stored.Renamed != nil {
-			a.acceptFormerName(cmd, t, stored, own)
-		}
 		if other != nil {
 			other.Usage += fmt.Sprintf("; or %s (for a path of the same name, write ./%s)", own.Usage, flag.Values[len(flag.Values)-1])
 			other.Value = &sharedFlag{Value: other.Value, enum: own, setEnum: func(s string) error { return setFlag(own, s) }}

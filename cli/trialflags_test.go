@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
@@ -71,7 +70,6 @@ func TestShippedFlagsHaveOwnNames(t *testing.T) {
 			}
 			sub.InitDefaultHelpFlag()
 			for _, f := range target.Flags {
-				f = spec.Spelled(f)
 				if compared++; sub.Flag(f.Name) != nil || slices.Contains(f.Values, "seed") {
 					t.Errorf("%s: --%s is also a flag of the command, or has the value seed", sub.CommandPath(), f.Name)
 				}
@@ -80,38 +78,6 @@ func TestShippedFlagsHaveOwnNames(t *testing.T) {
 	}
 	if compared < 100 {
 		t.Errorf("only %d flags were compared", compared)
-	}
-}
-
-// Both spellings of a renamed flag give the same run, whose run.json has the former one. Messages
-// have the new one.
-func TestRenamedFlags(t *testing.T) {
-	for _, test := range []struct{ target, former, present string }{
-		{"idempotency", "--store seed", "--replies memory"},
-		{"retry", "--schedule seed", "--backoff fixed-steps"},
-	} {
-		var recorded []string
-		for _, flag := range []string{test.former, test.present} {
-			runs := t.TempDir()
-			common := test.target + " --nemesis none --time-limit 300ms --store " + runs + " " + flag
-			do(t, strings.Fields("run "+common+" --world sim --swarm --seed 3 --rate 1")...).Want(t, exitVacuous)
-			if _, value, _ := strings.Cut(test.present, " "); !strings.Contains(clitest.Read(t, clitest.OnlyRun(t, runs), store.ReportName), value) {
-				t.Errorf("%s %s: the report does not say %s", test.target, flag, value)
-			}
-			opened, err := store.Open(clitest.OnlyRun(t, runs))
-			if err != nil {
-				t.Fatal(err)
-			}
-			name, value, _ := strings.Cut(strings.TrimPrefix(test.former, "--"), " ")
-			if got := opened.Manifest.Flags; got[name] != value {
-				t.Errorf("%s %s: run.json has the flags %v", test.target, flag, got)
-			}
-			recorded = append(recorded, clitest.Read(t, clitest.OnlyRun(t, runs), store.HistoryName))
-			do(t, strings.Fields("hunt "+common+" --seeds 1 --workers 1 --rate 1")...).Want(t, exitVacuous, "torture run "+test.target, " "+test.present+" ")
-		}
-		if recorded[0] != recorded[1] {
-			t.Errorf("%s: %s and %s give different histories", test.target, test.former, test.present)
-		}
 	}
 }
 

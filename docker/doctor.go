@@ -68,12 +68,6 @@ type Diagnosis struct {
 	ClockOffset time.Duration
 }
 
-// Doctor returns the faults of Diagnose. say has the meaning of Config.Say.
-func Doctor(ctx context.Context, say func(string)) ([]Capability, error) {
-	d, err := Diagnose(ctx, Config{Say: say})
-	return d.Faults, err
-}
-
 // Diagnose takes a node through its whole life, compares the clocks, and tries what each kind of fault
 // needs. It returns an error if the engine cannot start, restart, save or remove the node. The result
 // replaces the records of Refusals.

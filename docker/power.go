@@ -11,7 +11,6 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )
@@ -48,16 +47,11 @@ func (pw *powerFaults) countToll(ctx context.Context, f nemesis.Fault, inject bo
 	if !inject {
 		return nil
 	}
-	model, version := pw.cluster.DiskRules()
-	e.Lost, e.Model = new(int64), powerModel(model, version)
-	wholeSyncs := 0
-	if version >= diskfault.Journal {
-		e.WholeSyncs = &wholeSyncs
-	}
+	e.Lost, e.WholeSyncs, e.Model = new(int64), new(int), powerModel(pw.cluster.Config.Foreign.Writeback)
 	for _, name := range f.Targets {
 		*e.Lost += pw.nodes[name].lost.Load()
 		if result := pw.nodes[name].result.Load(); result != nil {
-			wholeSyncs += result.WholeSyncs
+			*e.WholeSyncs += result.WholeSyncs
 			addLostNames(pw.cluster.Foreigner(name), result.Names, e)
 			addLostFiles(pw.cluster.Foreigner(name), result.Files, e)
 		}
@@ -65,15 +59,10 @@ func (pw *powerFaults) countToll(ctx context.Context, f nemesis.Fault, inject bo
 	return pw.addWrites(ctx, e)
 }
 
-// powerModel returns Evidence.Model for a model of disks in a version of its rules.
-func powerModel(model system.Writeback, version int) string {
-	switch {
-	case version == 0:
-		return model.Doc()
-	case model == system.WritebackStrict:
+// powerModel returns Evidence.Model for a model of disks.
+func powerModel(model system.Writeback) string {
+	if model == system.WritebackStrict {
 		return model.Doc() + ", except that an unsynced file stays in the place of one that it has replaced"
-	case version < diskfault.Journal:
-		return model.Doc() + "; a file that is renamed over another one is synced"
 	}
 	return model.Doc() + "; a rename, or another change of a name, is durable after the next sync of any file"
 }

@@ -42,7 +42,6 @@ func writeCommands(t *testing.T, p *page) {
 	}
 	p.text("## Help topics\n\n`torture help TOPIC` prints one of these topics.")
 	p.table(row{"Topic", "Content"}, described(topics))
-	writeFormerNames(t, p)
 }
 
 // writeCommand adds a command and its subcommands, without the common flags.
@@ -78,30 +77,6 @@ func writeCommand(t *testing.T, p *page, name string, common []row) {
 	for _, sub := range subcommands {
 		writeCommand(t, p, name+" "+sub[0], common)
 	}
-}
-
-func writeFormerNames(t *testing.T, p *page) {
-	p.text("## Former names\n\nThese flags have been renamed. Their former names and values still work, but the help does not show them.")
-	var rows []row
-	for _, f := range []struct{ name, former, value string }{{"aim", "targets", "one"}, {"quiet-time", "quiet", "1s"}} {
-		torture(t, "run raft --help --"+f.former+" "+f.value) // fails for an unknown flag
-		rows = append(rows, row{code("--" + f.name), code(f.former), ""})
-	}
-	for _, target := range catalogue() {
-		for _, f := range target.Flags {
-			if f.Renamed == nil {
-				continue
-			}
-			var values []string
-			for i, value := range f.Renamed.Values {
-				if value != f.Values[i] {
-					values = append(values, code(value)+" was "+code(f.Values[i]))
-				}
-			}
-			rows = append(rows, row{code("--"+f.Renamed.Name) + " of " + links("targets.md", target.Name), code(f.Name), strings.Join(values, ", ")})
-		}
-	}
-	p.table(row{"Flag", "Former name", "Former values"}, rows)
 }
 
 // A helpSection is a paragraph of the help with the indented lines that follow it. Either may be empty.

@@ -53,8 +53,7 @@ func writeRoles(p *page, t targets.Target) {
 
 func writeFlags(p *page, t targets.Target) {
 	var rows []row
-	for _, stored := range t.Flags {
-		f := cmp.Or(stored.Renamed, &stored)
+	for _, f := range t.Flags {
 		values := f.Takes()
 		if f.Type == "enum" || f.Type == "bool" {
 			values = code(f.Values...)
@@ -129,7 +128,7 @@ func flagsOf(t targets.Target, stored map[string]string) string {
 		return ""
 	}
 	var words []string
-	flags := t.Spelled(stored)
+	flags := stored
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		separator := " "
 		if flags[name] == "true" || flags[name] == "false" {

@@ -118,7 +118,7 @@ func parseTerm(s string, c Cluster) (t term, err error) {
 		role = c.roleNamed(name)
 	}
 	switch {
-	case others && role == "primaries", s == othersWord: // "others" is the former spelling of "!primaries"
+	case others && role == "primaries":
 		t.word = othersWord
 	case slices.Contains(c.allRoles(), role):
 		t.word, t.role = roleWord, role

@@ -155,7 +155,7 @@ func TestAimAtRoles(t *testing.T) {
 
 func TestParseAim(t *testing.T) {
 	for _, c := range []struct{ in, err string }{
-		{"", ""}, {"one", ""}, {"minority-third", ""}, {"!primaries", ""}, {"others", ""}, {"n1,n3", ""}, {" n1 , n3 ", ""},
+		{"", ""}, {"one", ""}, {"minority-third", ""}, {"!primaries", ""}, {"n1,n3", ""}, {" n1 , n3 ", ""},
 		{"halves", ""}, {"n1,n2|n3,n4,n5", ""}, {"partition=n1|n2; primaries", ""}, {"kill=one;pause=all", ""},
 		{"chair", ""}, {"!member; partition=leader", ""},
 		{"some", `"some" is neither a node (n1, n2, n3, n4, n5) nor one of chair, member, leader, one, minority`},

@@ -8,10 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
-	"github.com/torture-harness/torture/internal/data/diskfault"
-	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/report/story"
 )
 
@@ -50,9 +47,6 @@ func storyRun(in Input) story.Run {
 	return r
 }
 
-// syncCaveat ends each explanation of a run whose disks can lose power, and are of a version that ignores these calls.
-const syncCaveat = "On the disks of this run, sync and syncfs have no effect, unlike fsync. If the system relies on them, a loss after a power fault may be false."
-
 // unpromisedCaveat begins each explanation of a run with faults that its system need not survive.
 const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. So the anomaly shows a limit of its guarantees, and is no proof of a defect in %[1]s."
 
@@ -60,19 +54,11 @@ const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. 
 const clockCaveat = "A jump of torture's clocks does not move the kernel's timers. So during the fault, a wait until a time of day, as in pthread_cond_timedwait, " +
 	"ends late or at once. If the system relies on such waits, a stall or an exit under a clock fault may be false."
 
-// losesPower reports whether a run has power losses. Other faults need torture's disks too.
-func losesPower(m store.Manifest) bool {
-	return slices.ContainsFunc(m.Nemesis, faultkind.DropsUnsynced)
-}
-
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	sentences := story.Explain(storyRun(in), anomalies)
 	if len(in.Unpromised) > 0 {
 		sentences = slices.Insert(sentences, 0, story.Sentence{Text: fmt.Sprintf(unpromisedCaveat, in.Manifest.Target, strings.Join(in.Unpromised, ", "))})
-	}
-	if in.Manifest.Writeback != "" && losesPower(in.Manifest) && (in.Manifest.DiskVersion < diskfault.Journal || ignoredWholeSyncs(in.History)) {
-		sentences = append(sentences, story.Sentence{Text: syncCaveat})
 	}
 	if modelsClock(in.History) {
 		sentences = append(sentences, story.Sentence{Text: clockCaveat})

@@ -8,7 +8,6 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/nemesis"
 )
 
 func TestPageBeginsWithTheExplanation(t *testing.T) {
@@ -97,32 +96,6 @@ func TestClockCaveat(t *testing.T) {
 		in := Input{History: h, Result: checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{crash}}}
 		if got := slices.Contains(Explanation(in), clockCaveat); got != c.want {
 			t.Errorf("%+v: the explanation has the caveat: %v", c, got)
-		}
-	}
-}
-
-// Only the disks of earlier runs ignore sync and syncfs.
-func TestSyncCaveat(t *testing.T) {
-	h, err := histories.Of(record("n1", histories.CrashRecord, `{"kind":"exit 1"}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	crash := checker.Anomaly{Kind: "unplanned-crash", Why: "n1 crashed", Ops: []int{0}}
-	in := Input{History: h, Result: checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{crash}}}
-	in.Manifest.Writeback, in.Manifest.Nemesis = "none", []string{"power"}
-	for version, want := range []bool{true, true, false} {
-		in.Manifest.DiskVersion = version
-		if got := slices.Contains(Explanation(in), syncCaveat); got != want {
-			t.Errorf("version %d: the explanation has the caveat: %v", version, got)
-		}
-	}
-	for evidence, want := range map[string]bool{`{"lost":1}`: true, `{"lost":1,"whole-syncs":0}`: false} {
-		loss := histories.Op{Process: nemesis.Power.Process(), Type: histories.Info, F: "inject", Value: []byte(evidence)}
-		if in.History, err = histories.Of(h.At(0), loss); err != nil {
-			t.Fatal(err)
-		}
-		if got := slices.Contains(Explanation(in), syncCaveat); got != want {
-			t.Errorf("a power loss with %s: the explanation has the caveat: %v", evidence, got)
 		}
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/data/worldkind"
 	"github.com/torture-harness/torture/internal/judge/fact"
-	grounds "github.com/torture-harness/torture/internal/judge/reason"
 	"github.com/torture-harness/torture/internal/results/tracker"
 	"github.com/torture-harness/torture/internal/worlds/envsecret"
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
@@ -139,9 +138,6 @@ type partView struct {
 
 func parts(r checker.Result) (views []partView) {
 	for _, p := range r.Parts {
-		if grounds.ShareOf(p.Stats) != "" {
-			continue
-		}
 		v := partView{Result: p}
 		for _, a := range r.Anomalies {
 			if a.Part == p.Checker || strings.HasPrefix(a.Part, p.Checker+"/") {

@@ -9,8 +9,6 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	grounds "github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // Maximum numbers of anomalies and faults in a story.
@@ -21,7 +19,7 @@ const (
 
 // Cases returns a test case for each checker of in.Result. A checker that combines others
 // has no case itself. The cases have the names of the checkers, so they are the same in
-// each nightly run. The case service fails together with the case recovery, which tells the story.
+// each nightly run.
 //
 // A case is Skipped if its guarantee was not proven. There are four reasons:
 //
@@ -33,7 +31,7 @@ func Cases(class string, in Input, incomplete string) []Case {
 	all := leaves("", in.Result)
 	unproven := incomplete
 	for _, l := range all {
-		if unproven == "" && l.Verdict == checker.Vacuous && grounds.ShareOf(l.Stats) == "" {
+		if unproven == "" && l.Verdict == checker.Vacuous {
 			unproven = l.Checker + ": " + l.Why
 		}
 	}
@@ -41,14 +39,7 @@ func Cases(class string, in Input, incomplete string) []Case {
 	for _, l := range all {
 		c := Case{Class: class, Name: l.name(all), Type: l.Verdict.String(), Why: l.Why}
 		found := slices.IndexFunc(in.Result.Anomalies, func(a checker.Anomaly) bool { return a.Part == l.path })
-		whole := grounds.ShareOf(l.Stats)
-		if whole != "" {
-			found = slices.IndexFunc(in.Result.Anomalies, func(a checker.Anomaly) bool { return a.Part == whole && fact.WholeSystem.In(a.Facts) })
-		}
 		switch {
-		case l.Verdict == checker.Invalid && found >= 0 && whole != "":
-			kind := in.Result.Anomalies[found].Kind
-			c.Status, c.Type, c.Why = Broken, kind, kind+": see the test case "+whole
 		case l.Verdict == checker.Invalid && found >= 0:
 			a := in.Result.Anomalies[found]
 			c.Status, c.Type, c.Why, c.Text = Broken, a.Kind, a.Kind+": "+a.Why, storyOf(in, l.path)

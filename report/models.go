@@ -47,16 +47,3 @@ func modelsClock(h histories.History) bool {
 	}
 	return false
 }
-
-// ignoredWholeSyncs reports whether a power loss in h has hit a disk that does not detect sync and syncfs. The
-// agents of an earlier --binary have such disks, even if the run has asked for a later version.
-func ignoredWholeSyncs(h histories.History) bool {
-	processes := processesOf(faultkind.DropsUnsynced)
-	for i := range h.Len() {
-		var e nemesis.Evidence
-		if slices.Contains(processes, h.Process(i)) && json.Unmarshal(h.Value(i), &e) == nil && e.Lost != nil && e.WholeSyncs == nil {
-			return true
-		}
-	}
-	return false
-}

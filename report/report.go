@@ -23,6 +23,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/histories/tally"
 	wording "github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/judge/kinds"
 )
@@ -135,7 +136,7 @@ func (in Input) facts() [][2]string {
 	add("processors", m.CPUs)
 	add("latency", m.Latency)
 	add("nemesis", strings.Join(m.Nemesis, ", "))
-	if losesPower(m) {
+	if slices.ContainsFunc(m.Nemesis, faultkind.DropsUnsynced) {
 		add("writeback", m.Writeback)
 	}
 	for _, t := range m.Triggers {

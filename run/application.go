@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/internal/worlds/realsystem"
 )
 
-// dependencies returns the nodes of each service behind those that take clients. It returns nil for a
-// cluster, and for a stored run that was not performed as an application, as in releases before 602fde86.
+// dependencies returns the nodes of each service behind those that take clients. It returns nil
+// unless the run is performed as an application.
 func (tr *Trial) dependencies() map[string][]string {
 	if !tr.Manifest.Application || tr.System == nil {
 		return nil

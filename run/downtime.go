@@ -18,7 +18,7 @@ func (tr *Trial) downtimeCheckers() (all []checker.Checker) {
 	if m.MaxOutage != nil {
 		all = append(all, downtime.Limit(o, *m.MaxOutage, tr.needs()))
 	}
-	if m.JudgesDeployment && tr.upgrades() {
+	if tr.upgrades() {
 		all = append(all, downtime.Deployment(o, m.Recovery))
 	}
 	return all

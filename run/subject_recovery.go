@@ -91,7 +91,6 @@ func (tr *Trial) recoveryOptions() recovery.Options {
 	}
 	o.Patience, o.UnderLoad, o.MinOps, o.Rate = tr.finalPatience(), tr.underLoad(), tr.minOps(), tr.Manifest.Rate
 	o.ReadOnly, o.Undeclared, o.External = gen.ReadOnly, tr.ownWorkload(), tr.Place.External
-	o.WordedErrors = recovery.HasWordedErrors(tr.Manifest.DiskVersion)
 	o.Declares = func(f, err string) bool {
 		return refusal.Declared(tr.Workload.Requests, f, err) || slices.Contains(tr.Target.Answers, err) || o.Undeclared && err == string(system.Mismatch)
 	}

@@ -14,7 +14,6 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/faults/drill"
@@ -163,12 +162,7 @@ func NewTrial(t targets.Target, m store.Manifest, script []histories.Op, places 
 func (tr *Trial) complete() store.Manifest {
 	m, t := &tr.Manifest, tr.Target
 	m.Target, m.System = t.Name, t.System != nil
-	if m.Version == 0 {
-		m.Version, m.ReadsBack = store.ManifestVersion, true
-		if m.System {
-			m.DiskVersion, m.JudgesDeployment = diskfault.Version, true
-		}
-	}
+	defaults(&m.Version, store.ManifestVersion)
 	m.Workload = t.WorkloadOf(m.Workload, m.Bug)
 	m.Flags = t.FlagsApart(m.Latency, m.Bug, m.Flags)
 	p := tr.Place
@@ -302,7 +296,7 @@ func (tr *Trial) Checker(further ...checker.Checker) checker.Checker {
 	parts = append(parts, tr.clock().checkers()...)
 	if !tr.Replays() {
 		parts = append(parts, tr.countingPhases(tr.countingRounds(tr.Stats())))
-		if reads := tr.finalReads(); reads != nil && tr.Manifest.ReadsBack {
+		if reads := tr.finalReads(); reads != nil {
 			parts = append(parts, readBackChecker(reads[0].F, tr.System != nil))
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/recovery"
 	"github.com/torture-harness/torture/internal/runs/verdict"
 	"github.com/torture-harness/torture/internal/workloads/registers"
 	"github.com/torture-harness/torture/system"
@@ -25,9 +24,6 @@ func (tr *Trial) judge(c checker.Checker, withHealth bool) verdict.Judge {
 	}}
 	if tr.System != nil {
 		j.Servers = tr.failoverOptions()
-	}
-	if withHealth && tr.System != nil {
-		j.Share = recovery.Service(tr.recoveryOptions())
 	}
 	if tr.Target.Patience != nil {
 		j.NodeTimeout = tr.Target.Patience(tr.params.Options)

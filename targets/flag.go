@@ -20,8 +20,6 @@ type Flag struct {
 	Values []string `json:"values"`
 	Min    string   `json:"min,omitempty"` // least value that an int or duration flag accepts
 	Max    string   `json:"max,omitempty"` // greatest value that an int or duration flag accepts
-	// Renamed is the flag as users write it, if Rename has given it another name; else nil.
-	Renamed *Flag `json:"renamed,omitempty"`
 	// Drawn means that hunts of a real system draw one of Values, unless the user gives the flag. They
 	// leave its other flags alone.
 	Drawn bool `json:"drawn,omitempty"`

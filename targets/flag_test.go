@@ -1,7 +1,6 @@
 package targets_test
 
 import (
-	"maps"
 	"testing"
 	"time"
 
@@ -75,28 +74,5 @@ func TestFlagsOf(t *testing.T) {
 	}
 	if err := target.CheckFlags(got); err == nil || err.Error() != "--n 7: want a whole number from 1 to 2" {
 		t.Errorf("got %v", err)
-	}
-}
-
-// A renamed flag is accepted in both spellings, and keeps the stored one.
-func TestRename(t *testing.T) {
-	target := targets.Target{Flags: []targets.Flag{
-		targets.Enum("store", "", "atomic", "seed").Rename("replies", "atomic", "memory"),
-		targets.Duration("wait", "", time.Second, 0, time.Hour).Rename("patience"),
-	}}
-	type flags = map[string]string
-	stored, spelled := flags{"store": "seed", "wait": "1m0s"}, flags{"replies": "memory", "patience": "1m0s"}
-	for _, given := range []flags{stored, spelled, {"store": "atomic", "replies": "memory", "patience": "60s"}} {
-		before := maps.Clone(given)
-		if got := target.FlagsOf("", given); !maps.Equal(got, stored) || target.CheckFlags(given) != nil || !maps.Equal(given, before) {
-			t.Errorf("%v: got %v, %v; the argument is now %v", before, got, target.CheckFlags(given), given)
-		}
-	}
-	if got := target.Spelled(stored); !maps.Equal(got, spelled) {
-		t.Errorf("spelled: %v", got)
-	}
-	const want = "--replies seed: want one of atomic, memory"
-	if err := target.CheckFlags(target.FlagsOf("", flags{"replies": "seed"})); err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -109,7 +109,7 @@ func (t Target) FlagsOf(bug string, given map[string]string) map[string]string {
 	flags := t.Defaults()
 	b, _ := t.Bug(bug)
 	maps.Copy(flags, b.Flags)
-	maps.Copy(flags, t.Stored(given))
+	maps.Copy(flags, given)
 	for _, f := range t.Flags {
 		if v, err := f.Parse(flags[f.Name]); err == nil {
 			flags[f.Name] = v
@@ -146,9 +146,9 @@ func (t Target) Promised(workload string, flags map[string]string, kinds []nemes
 func (t Target) CheckFlags(flags map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		if f, ok := t.flag(name); !ok {
+		if i := slices.IndexFunc(t.Flags, func(f Flag) bool { return f.Name == name }); i < 0 {
 			errs = append(errs, fmt.Errorf("target %s has no flag --%s", t.Name, name))
-		} else if _, err := f.Parse(flags[name]); err != nil {
+		} else if _, err := t.Flags[i].Parse(flags[name]); err != nil {
 			errs = append(errs, fmt.Errorf("--%s %s: %w", name, flags[name], err))
 		}
 	}

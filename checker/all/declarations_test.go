@@ -12,7 +12,7 @@ import (
 
 // Everything there is to be named is told of, with an example that works.
 func TestDeclarations(t *testing.T) {
-	text := Help(Checkers())
+	text := Checkers().Help()
 	told := func(what, line, example string) {
 		if !strings.Contains(text, line) || !strings.Contains(text, example) {
 			t.Errorf("the help does not tell of %s with %q and %q", what, line, example)
@@ -49,7 +49,6 @@ func TestDeclarations(t *testing.T) {
 		if m.Doc == "" {
 			t.Errorf("nothing is told of the model %s", m.Name)
 		}
-		told("model "+m.Name, "  "+m.Name+": "+m.Doc+"\n", "--option model="+m.Name+" "+m.Example+"\n")
 		opts := optionsOf(m.Example)
 		opts["model"] = checkertest.Raw("%q", m.Name)
 		if _, err := Checkers().ByName("linearizable", opts); err != nil || len(opts) < 2 {

@@ -8,11 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/data/timeline"
+	loads "github.com/torture-harness/torture/internal/judge/overload"
 )
 
-func TestLateFor(t *testing.T) {
+func TestWhatOverloadExplains(t *testing.T) {
 	overload := []histories.Op{{Process: histories.World, Type: histories.Info, F: histories.LoadRecord, Value: histories.Encode(histories.Load{Ready: 40, Processors: 2, For: time.Second / 2})}}
 	call := func(op histories.Op, outcome histories.Type) []histories.Op {
 		done := op
@@ -88,7 +89,8 @@ func TestLateFor(t *testing.T) {
 		"unseen after an exit":           {[][]histories.Op{crash("n1", "exit 2"), unseen, overload, cure}, "fault-not-verified:pause", nil, false},
 		"long after the overload":        {[][]histories.Op{overload, pause}, "no-recovery", []int{15, 20}, false},
 	} {
-		if got := LateFor(inTurn(t, slices.Concat(c.ops...)...), checker.Anomaly{Kind: c.kind, Ops: c.at}); got != c.want {
+		h := inTurn(t, slices.Concat(c.ops...)...)
+		if got := loads.Explains(h, timeline.Of(h), c.kind, c.at); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

@@ -109,7 +109,7 @@ func (s *storm) read() {
 			op := s.h.At(i)
 			n, _ := jsontext.Integer(jsontext.Field(op.Value, "messages"))
 			size := ""
-			if bytes, ok := jsontext.Integer(jsontext.Field(op.Value, "bytes")); ok { // earlier versions did not count them
+			if bytes, ok := jsontext.Integer(jsontext.Field(op.Value, "bytes")); ok {
 				size = fmt.Sprintf(" (%d bytes)", bytes)
 			}
 			s.Addf("message-storm", []int{i}, "op %d: the world ended the run, since nodes sent %d messages%s within a second; most were %s",

@@ -9,7 +9,6 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/vdso"
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
@@ -22,7 +21,7 @@ func (a *agent) serveControl(ctx context.Context, hello Hello, text string) (_ s
 	var resp control.Response
 	switch {
 	case r.Time:
-		resp.Time, resp.DiskVersion = runclock.Read(), diskfault.Version
+		resp.Time, resp.Version = runclock.Read(), control.Version
 	case r.Clock != nil && a.sabotaged:
 		resp.Clock, err = a.clocks.Serve(ctx, vdso.Request{Read: r.Clock.Read})
 	case r.Clock != nil: // the agent of a clock gets no Hello

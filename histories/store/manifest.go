@@ -8,8 +8,8 @@ import (
 )
 
 // ManifestVersion is the version of the format that this package writes. It also reads all
-// earlier versions, see former.go.
-const ManifestVersion = 4
+// earlier versions, see migrate.go.
+const ManifestVersion = 5
 
 // Manifest holds all parameters of a run, so that the run can be repeated. It is stored as
 // run.json.
@@ -36,10 +36,6 @@ type Manifest struct {
 	// reader, since Flags and system.json have their effect.
 	Settings map[string]string `json:"settings,omitempty"`
 
-	// DiskVersion is the version of the rules that a system's disks follow. A replay keeps it. In
-	// version 0, a rename syncs no file. In version 1, a rename over a file is durable at once.
-	DiskVersion int `json:"disk-version,omitempty"`
-
 	Triggers []string `json:"triggers,omitempty"` // events at which faults fall, each as a value of --trigger
 	Sequence string   `json:"sequence,omitempty"` // sequence of faults whose rounds replace the random faults
 
@@ -63,16 +59,8 @@ type Manifest struct {
 	// deadline for data that may lag.
 	DefaultRecovery bool `json:"default-recovery,omitempty"`
 
-	// ReadsBack is true if the final reads had to cover every written key. Those of earlier
-	// revisions did not.
-	ReadsBack bool `json:"reads-back,omitempty"`
-
-	// JudgesDeployment is true if the errors in the stages of an upgrade count for the verdict. In the runs of
-	// earlier revisions they did not.
-	JudgesDeployment bool `json:"judges-deployment,omitempty"`
-
 	// Application is true if the system has services behind the nodes that take clients. An outage of such a
-	// service is then conclusive, and the load goes on after the last cure. Runs of earlier revisions lack it.
+	// service is then conclusive, and the load goes on after the last cure.
 	Application bool `json:"application,omitempty"`
 
 	// TimeLimitMax is the duration up to which the main phase goes on while too few operations

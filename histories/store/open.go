@@ -57,7 +57,7 @@ func (d Dir) readManifest(l Limits) (m Manifest, err error) {
 	if err != nil {
 		return m, err
 	}
-	if err := json.Unmarshal(currentManifest(b), &m); err != nil {
+	if err := json.Unmarshal(migrated(b), &m); err != nil {
 		return m, fmt.Errorf("%s: %w", path, jsontext.Reworded(err))
 	}
 	if m.Version < 1 || m.Version > ManifestVersion {

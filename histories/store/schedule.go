@@ -175,8 +175,13 @@ func schedulable(ops []histories.Op, op histories.Op) error {
 }
 
 func (s *scheduleReader) head(line []byte) error {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(line, &fields) == nil && fields["run"] != nil {
+		fields["run"] = migrated(fields["run"])
+		line = histories.Encode(fields)
+	}
 	var head scheduleHead
-	d := json.NewDecoder(bytes.NewReader(currentManifest(line)))
+	d := json.NewDecoder(bytes.NewReader(line))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&head); err != nil {
 		var bad *json.UnmarshalTypeError

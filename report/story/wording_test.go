@@ -128,7 +128,7 @@ func TestTranscriptsCoverEveryFact(t *testing.T) {
 	// No explanation reads these. The verdict and its advice read all but the last three, which the excerpts of counters and hunts read.
 	covered := map[string]bool{
 		"injected": true, "succeeded": true, "events": true, "no-traffic": true, "no-writes": true, "no-leader": true, "points": true,
-		"obstacles": true, "partly-served": true, "counter-min": true, "service": true, "former-crash": true,
+		"obstacles": true, "partly-served": true, "counter-min": true, "service": true,
 	}
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

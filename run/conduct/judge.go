@@ -59,11 +59,10 @@ type Outcome struct {
 	History histories.History `json:"-"` // the recorded history
 	Unsaved bool              `json:"-"` // result.json or report.html could not be written
 
-	spelled   map[string]string // the target's flags as users write them; nil if the outcome was read from JSON
-	secrets   *secret.Set       // masked in the outcome's texts
-	misjudged error             // the failure of the judge program
-	upheld    bool              // the result has the verdict of an earlier judge program
-	unmerged  error             // why records from the nodes' files are missing in history.jsonl
+	secrets   *secret.Set // masked in the outcome's texts
+	misjudged error       // the failure of the judge program
+	upheld    bool        // the result has the verdict of an earlier judge program
+	unmerged  error       // why records from the nodes' files are missing in history.jsonl
 }
 
 // Judge checks the run in dir, and writes its verdict and report there. cut is the error
@@ -85,7 +84,7 @@ func (c *Conductor) Judge(ctx context.Context, tr *run.Trial, dir string, cut er
 // only the same command can make the run valid.
 func (c *Conductor) JudgeBy(ctx context.Context, judge *system.Program, tr *run.Trial, dir string, cut error) (*Outcome, error) {
 	o := &Outcome{Version: store.ResultVersion, Run: dir, State: stateOf(cut), Manifest: tr.Manifest, Repeat: realsystem.RepeatCommand("torture", dir)}
-	o.Error, o.Culprit, o.spelled = reason(cut), culprit(cut), tr.Target.Spelled(tr.Manifest.Flags)
+	o.Error, o.Culprit = reason(cut), culprit(cut)
 	if tr.System != nil { // the judge may be another than the run's own
 		o.secrets = realsystem.Secrets(tr.System, c.Args)
 		o.Manifest.Args = o.secrets.Args(o.Manifest.Args)
@@ -170,9 +169,6 @@ func (o *Outcome) Input() report.Input {
 	in := report.Input{Manifest: o.Manifest, History: o.History, Result: o.Result, Dir: o.Run, Command: o.Repeat, Advice: o.Advice, Extended: o.Extended, Unsaved: o.Unsaved}
 	in.Unpromised = o.Unpromised
 	in.Reached = reachedPhrases(o.Reached)
-	if o.spelled != nil {
-		in.Manifest.Flags = o.spelled
-	}
 	if o.State == store.Failed || o.misjudged != nil {
 		in.Error = o.Error
 	}

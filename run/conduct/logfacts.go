@@ -33,7 +33,7 @@ const (
 )
 
 // quoteLogs adds to the anomalies what the nodes' logs say about them: the field Log, and the facts Crash,
-// FormerCrash, Service, Quotes and Surge. A stall of workers also gets the fact Nodes. These change no verdict.
+// Service, Quotes and Surge. A stall of workers also gets the fact Nodes. These change no verdict.
 func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []checker.Anomaly, secrets *secret.Set) {
 	logged, _ := store.Dir(dir).Nodes() // the checker of logs reports an error
 	if len(anomalies) == 0 || len(logged) == 0 && tr.System == nil {
@@ -73,11 +73,8 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 				t.surge = r.surge(trouble{Period: r.troubleBetween(d.From, d.To).Period, calmOnly: true})
 			}
 		}
-		if traits.Crash == kinds.Exit { // an empty name tells this result from those of earlier revisions, which have none
+		if traits.Crash == kinds.Exit {
 			facts.Add(fact.Crash.Is(t.crash))
-			if t.former != t.crash {
-				facts.Add(fact.FormerCrash.Is(t.former))
-			}
 		}
 		if service := r.roster.distinctService(t.culprit); service != "" {
 			facts.Add(fact.Service.Is(service))
@@ -97,7 +94,6 @@ func quoteLogs(dir string, tr *run.Trial, h histories.History, anomalies []check
 type testimony struct {
 	culprit string // the node that crashed, fell silent or does not recover, or ""
 	crash   string // the name of its crash, or ""
-	former  string // the name that revision 102eb9db gave to that crash, or ""
 	quotes  []fact.Quote
 	surge   *fact.LogSurge
 }
@@ -150,7 +146,7 @@ func (r *logReader) readCrash(i int) testimony {
 	code, _ := strconv.Atoi(strings.TrimPrefix(crash.Kind, "exit ")) // other kinds have no code
 	p := r.log(node).incarnation(i).since(r.h.Time(i) - lastWordsWithin)
 	texts := p.texts()
-	t := testimony{culprit: node, former: crashlog.FormerName(texts, code)}
+	t := testimony{culprit: node}
 	if report, ok := crashlog.Cause(texts, code); ok {
 		t.crash, t.quotes = report.Name(), p.quote(report, fact.SignCrash)
 	}

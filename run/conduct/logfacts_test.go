@@ -127,18 +127,15 @@ func TestEachCrashIsNamedByItsOwnIncarnation(t *testing.T) {
 	s.expect("unplanned-crash", 30, "KeyError in handled|db|n1:6 frame|n1:7 crash")
 }
 
-func TestAHarmlessLastLineIsOnlyTheFormerCauseOfACrash(t *testing.T) {
+func TestAHarmlessLastLineIsNoCauseOfACrash(t *testing.T) {
 	for _, line := range []string{"became follower", "INFO the transaction is aborted"} {
 		s := newStage(t, "db")
 		s.log(1, "n1", line)
 		s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
 		h, a := s.quoted("unplanned-crash", 1.1)
 		symptoms := symptom.In(h, []checker.Anomaly{a})
-		if cause, former := symptoms.Of(a).Cause, symptoms.FormerCause(a); cause != "(no cause in the log)" || former != line {
-			t.Errorf("after %q, the cause is %q, and was %q", line, cause, former)
-		}
-		if symptoms.With(symptom.Key{Story: a.Kind, Cause: line}) == nil {
-			t.Errorf("the key of an earlier revision does not find the crash after %q", line)
+		if cause := symptoms.Of(a).Cause; cause != "(no cause in the log)" {
+			t.Errorf("after %q, the cause is %q", line, cause)
 		}
 	}
 }
@@ -249,25 +246,6 @@ func TestTheNameOfACrashHasNoSecret(t *testing.T) {
 	s.log(1, "n1", `{"level":"fatal","msg":"horse7\u0026battery is refused"}`)
 	s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: "exit 1"})
 	s.expect("unplanned-crash", 1.1, "*** is refused||n1:1 crash")
-}
-
-// The key of a stored result has the former name, and shrinking looks for that key in a new run.
-func TestARenamedCrashHasItsFormerKeyToo(t *testing.T) {
-	for _, c := range []struct{ line, exit, name, former string }{
-		{"FATAL: torn record", "exit 139", "torn record", "SIGSEGV"},
-		{"FATAL: torn record", "exit 1", "torn record", "fatal error: torn record"},
-		{"read record: EOF", "exit 1", "read record: EOF", "(no cause in the log)"},
-	} {
-		s := newStage(t, "db")
-		s.log(1, "n1", c.line)
-		s.record(1.1, "n1", histories.CrashRecord, histories.Crash{Kind: c.exit})
-		h, a := s.quoted(symptom.Exit, 1.1)
-		for cause, want := range map[string]int{c.name: 1, c.former: 1, "SIGBUS": 0} {
-			if found := symptom.In(h, []checker.Anomaly{a}).With(symptom.Key{Story: symptom.Exit, Cause: cause}); len(found) != want {
-				t.Errorf("%q and %s: %d anomalies have the cause %q, want %d", c.line, c.exit, len(found), cause, want)
-			}
-		}
-	}
 }
 
 func TestAStallNamesTheWorkersEvenWithoutLogs(t *testing.T) {

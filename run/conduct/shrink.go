@@ -55,7 +55,6 @@ func (c *Conductor) Shrink(ctx context.Context, tr *run.Trial, h histories.Histo
 		show = func(*run.Shrunk) {}
 	}
 	again := *tr
-	again.Manifest.Version = store.ManifestVersion // the nodes of this build record all that is judged
 	working, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	s, err := run.Shrink(working, &again, h, r, show)

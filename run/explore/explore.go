@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )
@@ -205,7 +204,7 @@ func (s *search) confirm(r *Result, f *finding) error {
 	for _, st := range explored.Steps {
 		r.Events = max(r.Events, st.Event)
 	}
-	if i := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool { return kinds.Listed(s.Until, a.Kind, a.Facts) }); i >= 0 {
+	if i := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(s.Until, a.Kind) }); i >= 0 {
 		r.Sought = result.Anomalies[i].Kind
 	}
 	r.Verdict, r.Progress, r.Trial = checker.Invalid, f.progress, tr

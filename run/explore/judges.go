@@ -8,7 +8,6 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
 )
 
 // A job asks for the verdict on the history of a state.
@@ -169,7 +168,7 @@ func (j *judges) lasts(by *judge, one *job) bool {
 
 // wants reports whether r has an anomaly of one of the named kinds. Without names, any counts.
 func wants(names []string, r checker.Result) bool {
-	return len(names) == 0 || slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return kinds.Listed(names, a.Kind, a.Facts) })
+	return len(names) == 0 || slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return slices.Contains(names, a.Kind) })
 }
 
 // note stores f in a field of j, unless that has an earlier finding.

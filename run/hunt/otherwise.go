@@ -68,7 +68,7 @@ func (res *Seed) setOtherwise(r checker.Result) {
 // reasonsFor returns the reason of each single checker in r that has the verdict v. A checker with anomalies
 // may also have been unable to decide. A standstill is left out, since it is a symptom.
 func reasonsFor(v checker.Verdict, r checker.Result) (reasons []string) {
-	if len(r.Parts) == 0 && r.Verdict == v && reason.ShareOf(r.Stats) == "" {
+	if len(r.Parts) == 0 && r.Verdict == v {
 		why := besidesStandstills(r)
 		if why == "" && r.Why != "" {
 			return nil

@@ -134,8 +134,7 @@ func plant(ctx context.Context, t targets.Target, b targets.Bug, first uint64, w
 			others[k] = true
 		}
 		declared := func(k string) bool { return slices.Contains(b.Anomalies, k) }
-		formerly := func(s Symptom) bool { return declared(s.Former) }
-		return s.Verdict == checker.Invalid && (clients || slices.ContainsFunc(s.Kinds, declared) || slices.ContainsFunc(s.Symptoms, formerly))
+		return s.Verdict == checker.Invalid && (clients || slices.ContainsFunc(s.Kinds, declared))
 	}}
 	tally, err := h.Run(ctx)
 	if err != nil {

@@ -27,7 +27,7 @@ func standstills(h histories.History, r checker.Result) []Symptom {
 // standstillsBelow returns the standstills of the parts of r, or else that of r. path has the names of r and the
 // parts around it, and is empty for the whole result.
 func standstillsBelow(path []string, r checker.Result) (all []Symptom) {
-	if r.Verdict != checker.Unknown && r.Verdict != checker.Invalid || reason.ShareOf(r.Stats) != "" {
+	if r.Verdict != checker.Unknown && r.Verdict != checker.Invalid {
 		return nil
 	}
 	for _, part := range r.Parts {

@@ -7,7 +7,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/judge/symptom"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/report/story"
@@ -21,8 +20,6 @@ type Symptom struct {
 	// Standstill is true if the symptom is no anomaly, but leaves a checker without a verdict because the system stood still.
 	// Anomaly is then "standstill", and Cause is the path of the checker. A standstill follows no other symptom.
 	Standstill bool `json:"standstill,omitempty"`
-	// Former is the kind that earlier revisions gave the anomaly, if that was another one.
-	Former string `json:"former,omitempty"`
 	// Shape is the shape of the damage, such as "tail" if all writes after some time are missing. It is "" if no shape applies.
 	Shape string `json:"shape,omitempty"`
 	// Service is the service that crashed or does not recover, in a system with different services.
@@ -33,9 +30,6 @@ type Symptom struct {
 	// Cause is the name of a crash, such as "SIGSEGV in apply", or "(no cause in the log)". For a panic or a fatal
 	// log line without such a name, it is the message, with N in place of each number. It is "" for other anomalies.
 	Cause string `json:"cause,omitempty"`
-	// FormerCause is the message of a crash or a fatal log line, which earlier revisions had as Cause.
-	// If revision 102eb9db gave the crash another name, that name follows in a second line.
-	FormerCause string `json:"former-cause,omitempty"`
 
 	Faults []string `json:"faults,omitempty"` // sorted kinds of the faults that began before the anomaly's last operation
 	// Sentence is the checker's description of the anomaly in this run.
@@ -64,9 +58,9 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 	of := func(a checker.Anomaly) Symptom {
 		key := keys.Of(a)
 		return Symptom{
-			Anomaly: a.Kind, Former: kinds.Former(a.Kind, a.Facts), Shape: key.Shape, Service: key.Service,
+			Anomaly: a.Kind, Shape: key.Shape, Service: key.Service,
 			Crash: symptom.IsFatal(a) && announcer(a) < 0,
-			Cause: key.Cause, FormerCause: keys.FormerCause(a), Faults: faultsBefore(a, faults),
+			Cause: key.Cause, Faults: faultsBefore(a, faults),
 		}
 	}
 	first := new(of(anomalies[max(0, announcer(anomalies[0]))]))
@@ -88,7 +82,7 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 		s.Sentence = report.Plain(a.Why, sentenceMax)
 		all = append(all, s)
 		if s.Cause != "" && r.Truncated[a.Kind] > 0 {
-			s.Cause, s.FormerCause = unreported, unreported
+			s.Cause = unreported
 			all = append(all, s)
 		}
 	}
@@ -104,20 +98,12 @@ func Symptoms(h histories.History, r checker.Result) (all []Symptom) {
 			all[i].Follows = first
 		}
 	}
-	// Crashes that differ only in their former causes follow the first of them, so that their find counts the run once.
-	for i, s := range all {
-		twin := all[slices.IndexFunc(all, func(other Symptom) bool { other.FormerCause = s.FormerCause; return same(other, s) })]
-		if s.Crash && s.Follows != nil && twin.Crash && twin.Follows != nil && !same(twin, s) {
-			twin.Sentence, twin.Follows = "", nil
-			all[i].Follows = &twin
-		}
-	}
 	return all
 }
 
 // identity returns the fields in which two symptoms of a run differ.
 func (s Symptom) identity() []string {
-	return []string{s.Anomaly, s.Cause, s.Shape, s.Service, s.FormerCause}
+	return []string{s.Anomaly, s.Cause, s.Shape, s.Service}
 }
 
 // sentenceMax limits the length of Symptom.Sentence, in characters.

@@ -80,8 +80,8 @@ func TestAFatalLineAndItsExitAreOneCrash(t *testing.T) {
 		var got []string
 		for _, s := range Symptoms(b.History(), checker.Result{Verdict: checker.Invalid, Anomalies: c.anomalies}) {
 			text := map[bool]string{true: "crash "}[s.Crash] + s.Anomaly
-			if announced := c.anomalies[0].Facts; s.Crash && string(announced["quotes"]) == string(exit(7).Facts["quotes"]) && s.Cause != "panic in seek" || s.Anomaly == "log-pattern" && s.FormerCause != "panic: closed" {
-				t.Errorf("%s has the cause %q, and formerly %q", text, s.Cause, s.FormerCause)
+			if announced := c.anomalies[0].Facts; s.Crash && string(announced["quotes"]) == string(exit(7).Facts["quotes"]) && s.Cause != "panic in seek" {
+				t.Errorf("%s has the cause %q", text, s.Cause)
 			}
 			if s.Follows != nil {
 				text += " after " + s.Follows.Anomaly

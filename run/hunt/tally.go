@@ -56,7 +56,7 @@ type Tally struct {
 	// FaultsPerMinute is Faults divided by Elapsed. It is set at the end of the hunt.
 	FaultsPerMinute float64 `json:"faults-per-minute,omitempty"`
 
-	// ByFault counts the seeds of each kind of fault, sorted by kind. The records of earlier revisions lack it.
+	// ByFault counts the seeds of each kind of fault, sorted by kind. A record may lack it.
 	ByFault []FaultTally `json:"by-fault,omitempty"`
 	// VacuousFaults are the elements of ByFault that keep the hunt from being valid. It is set at the end of the hunt.
 	VacuousFaults []FaultTally `json:"vacuous-faults,omitempty"`

@@ -100,16 +100,13 @@ func (v variant) says() string {
 // name returns the variant as on the command line: "chain --reads craq".
 func (v variant) name() string {
 	s := v.Name
-	flags := v.Spelled(v.flags)
-	for _, name := range slices.Sorted(maps.Keys(flags)) {
+	for _, name := range slices.Sorted(maps.Keys(v.flags)) {
 		between := " "
-		isSwitch := func(f targets.Flag) bool {
-			return f.Type == "bool" && (f.Name == name || f.Renamed != nil && f.Renamed.Name == name)
-		}
+		isSwitch := func(f targets.Flag) bool { return f.Type == "bool" && f.Name == name }
 		if slices.ContainsFunc(v.Target.Flags, isSwitch) {
 			between = "="
 		}
-		s += " --" + name + between + flags[name]
+		s += " --" + name + between + v.flags[name]
 	}
 	return s
 }

@@ -116,7 +116,7 @@ func (s *server) answer(env *node.Env, a *attempt, done outcome) {
 		a.refuse(env, done.Error)
 		return
 	}
-	if s.store == inMemory {
+	if s.store == "memory" {
 		s.cache[a.Key] = done.Reply
 	}
 	a.reply(env, a.Value, "reply", done.Reply)

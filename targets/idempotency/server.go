@@ -89,7 +89,7 @@ type outcome struct {
 // NewServer returns a server.
 func NewServer(o node.Options) node.Node {
 	return &server{
-		bug: o.Bug, work: o.Duration("work"), slowdown: o.Duration("slowdown"), store: o.Flag("store"), repeats: o.Flag("errors") == "repeat" || o.Bug == "cache-errors",
+		bug: o.Bug, work: o.Duration("work"), slowdown: o.Duration("slowdown"), store: o.Flag("replies"), repeats: o.Flag("errors") == "repeat" || o.Bug == "cache-errors",
 		attempts: map[string]*attempt{}, cache: map[string]reply{},
 	}
 }
@@ -278,6 +278,3 @@ func balance(r versioned) (n int) {
 	_ = json.Unmarshal(r.Value, &n) // a server wrote it
 	return n
 }
-
-// inMemory is the value of the flag store for --replies memory, as released runs have recorded it.
-const inMemory = "seed"

@@ -27,8 +27,7 @@ var Target = targets.Target{
 
 	Messages: Messages,
 	Flags: []targets.Flag{
-		targets.Enum("store", "where replies are: atomic stores them together with the transfer; memory keeps them only in each server's memory; none has no keys", "atomic", inMemory, "none").
-			Rename("replies", "atomic", "memory", "none"),
+		targets.Enum("replies", "where replies are: atomic stores them together with the transfer; memory keeps them only in each server's memory; none has no keys", "atomic", "memory", "none"),
 		targets.Enum("errors", "what a repeated request gets after an error: complete executes it again, repeat gives the same error", "complete", "repeat"),
 		targets.Duration("retention", "time after which the store forgets a key", 4*time.Second, 2*time.Second, 30*24*time.Hour, 2*time.Second, 24*time.Hour),
 		targets.Bool("callers", "have callers, which the workload service needs", true),
@@ -74,9 +73,9 @@ var Target = targets.Target{
 }
 
 var (
-	atomic  = map[string]string{"store": "atomic"}
+	atomic  = map[string]string{"replies": "atomic"}
 	called  = map[string]string{"callers": "true"}
-	service = map[string]string{"store": "atomic", "callers": "true"}
+	service = map[string]string{"replies": "atomic", "callers": "true"}
 
 	// While the only store is out of service, no request succeeds.
 	least = targets.MinOps{Sim: 25, Containers: 10}
@@ -95,12 +94,12 @@ func permits() []targets.Permit {
 		{Anomaly: "cached-error", When: map[string]string{"errors": "repeat"}, Doc: "The stored error is repeated, although the transfer would succeed now."},
 	}
 	all = append(all, targets.Permit{Anomaly: "refused-after-recovery", When: called, Doc: "An open breaker rejects requests until its cooldown ends, although the service works again."})
-	for _, p := range []struct{ store, why string }{
-		{inMemory, "A server looks up the key before it executes the transfer, and stores the reply afterwards. Other servers, and a restarted one, do not know it."},
+	for _, p := range []struct{ replies, why string }{
+		{"memory", "A server looks up the key before it executes the transfer, and stores the reply afterwards. Other servers, and a restarted one, do not know it."},
 		{"none", "Nobody recognizes a repeated request."},
 	} {
 		for _, kind := range []string{"duplicate-effect", "different-reply", "payload-mismatch-accepted"} {
-			all = append(all, targets.Permit{Anomaly: kind, When: map[string]string{"store": p.store}, Doc: p.why})
+			all = append(all, targets.Permit{Anomaly: kind, When: map[string]string{"replies": p.replies}, Doc: p.why})
 		}
 	}
 	return all
@@ -112,7 +111,7 @@ func judge(p targets.Params) checker.Checker {
 		Initial: accounts * opening, Opening: opening, Retention: p.Options.Duration("retention"), Takeover: claimFor,
 		Conflict: mismatch, Progress: inProgress, Errors: []string{overdrawn, busy}, Overdrawn: overdrawn, Contended: busy,
 	}
-	if p.Options.Flag("store") == "atomic" { // otherwise the store has no keys
+	if p.Options.Flag("replies") == "atomic" { // otherwise the store has no keys
 		o.Sweep, o.Repeats = sweep+slack, p.Options.Flag("errors") == "repeat"
 	}
 	return idempotency.Check(o)

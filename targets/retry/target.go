@@ -26,8 +26,7 @@ var Target = targets.Target{
 	Messages: Messages,
 	Flags: append([]targets.Flag{
 		targets.Enum("jitter", "random part of the delay between attempts", "additive", "none", "equal", "full", "decorrelated"),
-		targets.Enum("schedule", "delays between attempts: exponential doubles --base up to --cap; fixed-steps waits 1, 2, 4 and 8 s", "exponential", fixedSteps).
-			Rename("backoff", "exponential", "fixed-steps"),
+		targets.Enum("backoff", "delays between attempts: exponential doubles --base up to --cap; fixed-steps waits 1, 2, 4 and 8 s", "exponential", "fixed-steps"),
 		targets.Duration("base", "delay before the first retry; it doubles with each further one", 100*time.Millisecond, time.Millisecond, time.Hour, 20*time.Millisecond),
 		targets.Duration("cap", "longest delay, without additive jitter", 400*time.Millisecond, time.Millisecond, time.Hour),
 		targets.Int("attempts", "attempts of a call, the first one included", 5, 1, 1000, 3),

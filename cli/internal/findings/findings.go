@@ -12,7 +12,6 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
@@ -95,7 +94,7 @@ func (f Finding) Reproduce(times int, perform Runner) (Reproduction, error) {
 }
 
 func (f Finding) attemptOf(o *conduct.Outcome) attempt {
-	seen := slices.ContainsFunc(o.Result.Anomalies, func(x checker.Anomaly) bool { return kinds.Listed(f.Anomalies, x.Kind, x.Facts) })
+	seen := slices.ContainsFunc(o.Result.Anomalies, func(x checker.Anomaly) bool { return slices.Contains(f.Anomalies, x.Kind) })
 	return attempt{o.Run, o.Verdict, seen}
 }
 

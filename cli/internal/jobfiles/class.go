@@ -14,14 +14,13 @@ import (
 // seed are left out, so that the class is the same every night.
 // text returns the value of a flag, or "" if it is not given.
 func ClassOf(t targets.Target, text func(name string) string) string {
-	names, values := []string{"bug", "world"}, map[string]string{"bug": text("bug"), "world": text("world")}
+	names := []string{"bug", "world"}
 	for _, f := range t.Flags {
-		names, values[spec.Spelled(f).Name] = append(names, f.Name), text(spec.Spelled(f).Name)
+		names = append(names, f.Name)
 	}
-	values = t.Stored(values) // a renamed flag does not rename the class
 	var given []string
 	for _, name := range names {
-		if value := values[name]; value != "" && value != spec.Auto {
+		if value := text(name); value != "" && value != spec.Auto {
 			given = append(given, name+"="+strings.ReplaceAll(value, ".", "_")) // a dot would end Jenkins' package
 		}
 	}

@@ -57,7 +57,7 @@ func maskManifests(text []byte, secrets *secret.Set) []byte {
 // quotingMember matches the members of a result or a record that may quote the log of a node.
 var quotingMember = regexp.MustCompile(`"(?:why|text|sentence|error|log|steps|explanation)": *(?:` + jsonString + `|\[(?:` + jsonString + `|[\s,])*\])`)
 
-// maskQuotes masks the secrets that show by their position in those members. Earlier revisions have left them there.
+// maskQuotes masks the secrets that show by their position in those members. A stored run may have them there.
 func maskQuotes(text []byte) []byte {
 	secrets := envsecret.Set()
 	return quotingMember.ReplaceAllFunc(text, func(member []byte) []byte { return secrets.Strings(member, secrets.Log) })

@@ -19,7 +19,7 @@ var ownFiles = []string{
 }
 
 // copyOwnRun copies a run of a target in Go or of --bin. It masks the logs of the nodes, and changes no file that a
-// replay reads. If a log has a secret, it also masks the result and the page, in which an earlier revision has quoted it.
+// replay reads. If a log has a secret, it also masks the result and the page, which may quote it.
 func copyOwnRun(from, to store.Dir, limits store.Limits) error {
 	secrets, hasSecret := envsecret.Set(), false
 	mask := func(line string) string {

@@ -177,7 +177,7 @@ func (c *copier) addMinimal(name string, secrets *secret.Set) error {
 // addHunt copies the records in a folder, and the hunt's page if the folder has one. A record that cannot be read gets
 // an error. The other records are still copied.
 //
-// A hunt of an earlier revision may have secrets in these files. Its records are then masked. Its page is left out,
+// A stored hunt may have secrets in these files. Its records are then masked. Its page is left out,
 // because the page repeats the records in forms that cannot be masked reliably. The page of a hunt of drills is made anew.
 func (c *copier) addHunt(folder string, secrets *secret.Set) error {
 	var errs []error

@@ -24,7 +24,7 @@ import (
 )
 
 // A systemCopy is the copy of a run of a real system, while it is written. A new run has secrets only in its
-// declaration and its logs. A run of an earlier revision may have them in any file.
+// declaration and its logs. It trusts no file to be masked already.
 type systemCopy struct {
 	from, to store.Dir
 	trial    *run.Trial
@@ -66,7 +66,7 @@ func copySystemRun(c *conduct.Conductor, from, to store.Dir) (*secret.Set, error
 	return s.secrets, to.SaveFile(store.ResultName, withExplanation(result, explanation))
 }
 
-// secretsOf returns the secrets of a run. The declaration of an earlier revision does not list those of the settings.
+// secretsOf returns the secrets of a run. The declaration may not list those of the settings.
 func secretsOf(tr *run.Trial) *secret.Set {
 	var settings []string
 	for name, value := range tr.Manifest.Settings {

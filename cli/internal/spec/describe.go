@@ -60,7 +60,7 @@ func adaptNodes(f *Flag, c Form) {
 	f.initial, f.General = strconv.Itoa(t.With(t.Defaults()).Size()), f.Usage+" (default: the target's own)"
 	for _, r := range t.Nodes {
 		if !targets.Holds(r.When, t.Defaults()) {
-			f.Usage += fmt.Sprintf(", and %d more%s", r.Count, When(t.Spelled(r.When)))
+			f.Usage += fmt.Sprintf(", and %d more%s", r.Count, When(r.When))
 		}
 	}
 }

@@ -13,10 +13,9 @@ import (
 
 // A Flag is a row of the table.
 type Flag struct {
-	Name   string
-	Former string // name in earlier releases, which is still accepted
-	Value  string // name of the value in the help; "": the one for its type
-	Group  string // heading in the help
+	Name  string
+	Value string // name of the value in the help; "": the one for its type
+	Group string // heading in the help
 
 	Usage   string
 	General string   // replaces Usage in the help of a command without its target
@@ -99,7 +98,7 @@ func (c Form) New() Spec {
 	}
 	for _, f := range c.Target.Flags {
 		if f.Type == "bool" {
-			s.switches = append(s.switches, Spelled(f).Name)
+			s.switches = append(s.switches, f.Name)
 		}
 	}
 	return s
@@ -114,9 +113,6 @@ func (c Form) Flags() (flags []Flag) {
 	for _, f := range table {
 		if f.adapt != nil {
 			f.adapt(&f, c)
-		}
-		if c.targetHas(f.Former) {
-			f.Former = ""
 		}
 		if !c.real() {
 			f.traits &^= hiddenForReal
@@ -134,11 +130,8 @@ func (c Form) Flags() (flags []Flag) {
 }
 
 func (c Form) targetHas(name string) bool {
-	return slices.ContainsFunc(c.Target.Flags, func(f targets.Flag) bool { return Spelled(f).Name == name })
+	return slices.ContainsFunc(c.Target.Flags, func(f targets.Flag) bool { return f.Name == name })
 }
-
-// Spelled returns a target's flag with the name and the values that users write.
-func Spelled(f targets.Flag) targets.Flag { return *cmp.Or(f.Renamed, &f) }
 
 // Define sets the field of f in s to its default, and returns a flag that parses into that field.
 func (f Flag) Define(s *Spec) *pflag.Flag {

@@ -35,7 +35,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 		return m, "", err
 	}
 	m.Target, m.World = t.Name, place.Name
-	m.Flags = t.Stored(s.Modes)
+	m.Flags = s.Modes
 	open := func(name string) bool { return !s.Given(name) }
 	if targetkind.Of(m).ListsNodes {
 		m.Nodes = len(m.Services)
@@ -122,7 +122,7 @@ func (s Spec) PromisedFaults(t targets.Target, place run.Place) string {
 	declared := t.Faults
 	t.Faults = t.Offered()
 	workload, _, _ := strings.Cut(s.Base.Workload, ",")
-	kinds := place.Promised(t, store.Manifest{Workload: workload, Model: s.Base.Model, Flags: t.Stored(s.Modes)})
+	kinds := place.Promised(t, store.Manifest{Workload: workload, Model: s.Base.Model, Flags: s.Modes})
 	kinds = slices.DeleteFunc(kinds, func(k nemesis.Kind) bool {
 		traits := faultkind.Of(k)
 		return (traits.Connections || traits.PromisedWith != "") && !slices.Contains(declared, k)

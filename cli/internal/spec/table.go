@@ -131,7 +131,7 @@ var table = slices.Concat(
 	}}),
 	group("Faults", []Flag{{
 		Name: "aim", Value: "VICTIMS", field: func(s *Spec) any { return &s.Base.Aim },
-		traits: injects | drawsFaults, Former: "targets", adapt: adaptAim,
+		traits: injects | drawsFaults, adapt: adaptAim,
 	}, {
 		Name: "trigger", Value: "[KINDS=]EVENT", field: func(s *Spec) any { return &s.Base.Triggers },
 		traits: injects | drawsFaults, adapt: adaptTrigger,
@@ -195,8 +195,8 @@ var table = slices.Concat(
 		Usage:  "longest time for which the reads or the writes of any part of the data may fail; with 0, no request may fail. Time does not count while torture has taken a majority or a whole service away (default: no limit)",
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
-		traits: injects, Former: "quiet",
-		Usage: "stop the clients this long before --time-limit, while the faults continue",
+		traits: injects,
+		Usage:  "stop the clients this long before --time-limit, while the faults continue",
 	}, {
 		Name: "service-time", field: func(s *Spec) any { return &s.Base.ServiceTime },
 		traits: positive | hiddenForReal,

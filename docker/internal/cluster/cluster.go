@@ -55,7 +55,6 @@ type Cluster struct {
 	publisher   publisher
 	fences      fences
 	engineClock engineClock
-	agentDisks  int               // the diskfault.Version of the agents; set before the nodes start
 	clientHost  *clientHost       // nil: the clients run in this process, or beside it
 	clients     *clients.Group    // of a foreign system
 	surveyor    *clients.Surveyor // nil unless that is a replicated database

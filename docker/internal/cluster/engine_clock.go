@@ -11,15 +11,14 @@ import (
 	"github.com/torture-harness/torture/docker/agent"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/runclock"
 )
 
 // jumpMin is the smallest jump of the engine's time of day that torture reports.
 const jumpMin = 100 * time.Millisecond
 
-// errFormerAgent is the error of an agent that cannot read its clocks, since --binary is of an earlier revision.
-var errFormerAgent = errors.New("the executable in the containers is of an earlier revision")
+// errOtherAgent is the error of an agent that does not speak control.Version.
+var errOtherAgent = errors.New("the executable in the containers is another build of torture. Build --binary from the same source as this program")
 
 // An engineClock relates the clocks of the engine's machine to the run's time. That machine may be
 // virtual or remote, so its time of day may differ from the harness's, and may jump.
@@ -31,35 +30,29 @@ type engineClock struct {
 
 // read returns the clocks of the engine's machine. All nodes share that machine, so one agent reads them.
 func (ec *engineClock) read(ctx context.Context) (runclock.Reading, error) {
-	result, err := ec.ask(ctx)
+	resp, err := ec.cl.Members[0].Link.Ask(ctx, agent.Request{Control: string(histories.Encode(control.Request{Time: true}))})
+	if resp.Error != "" {
+		return runclock.Reading{}, errOtherAgent
+	} else if err != nil {
+		return runclock.Reading{}, err
+	}
+	result, err := ResultOf(resp)
+	if err == nil && result.Version != control.Version {
+		err = errOtherAgent
+	}
 	return result.Time, err
 }
 
-func (ec *engineClock) ask(ctx context.Context) (control.Response, error) {
-	resp, err := ec.cl.Members[0].Link.Ask(ctx, agent.Request{Control: string(histories.Encode(control.Request{Time: true}))})
-	if resp.Error != "" {
-		return control.Response{}, errFormerAgent
-	} else if err != nil {
-		return control.Response{}, err
-	}
-	return ResultOf(resp)
-}
-
-// measure compares the clocks, and learns the version of the agents' disks. The agents must run, and the
-// nodes must not have started.
-func (ec *engineClock) measure(ctx context.Context) error {
-	first, err := ec.ask(ctx)
+// measure compares the clocks. The agents must run, and the nodes must not have started.
+func (ec *engineClock) measure(ctx context.Context) (err error) {
+	ec.first, err = ec.read(ctx)
 	if err == nil {
-		ec.first, ec.cl.agentDisks = first.Time, max(first.DiskVersion, diskfault.SyncingRenames)
-		ec.cl.warnOfEarlierDisks()
 		ec.origin, err = runclock.Measure(runclock.From(ec.cl.base), func() (runclock.Reading, error) { return ec.read(ctx) })
 	}
-	if errors.Is(err, errFormerAgent) {
-		ec.cl.Log.Warn("the run relies on the engine's time of day, and its disks follow earlier rules", zap.Error(err))
-	} else if err != nil {
-		return fmt.Errorf("read the clocks of the engine's machine: %w", err)
+	if err == nil || errors.Is(err, errOtherAgent) {
+		return err
 	}
-	return nil
+	return fmt.Errorf("read the clocks of the engine's machine: %w", err)
 }
 
 // began returns the engine's time of day before the start of the nodes, or the harness's if that is unknown.

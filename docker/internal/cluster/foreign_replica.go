@@ -103,7 +103,7 @@ func (m *ForeignNode) askReplica(p system.Replica) (string, error) {
 	case err != nil:
 		return "", err
 	case r.Answer == nil:
-		return "", errFormerAgent
+		return "", errOtherAgent
 	}
 	return string(r.Answer.Body), nil
 }

@@ -8,11 +8,8 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
-	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/docker/agent"
-	"github.com/torture-harness/torture/internal/data/diskfault"
-	"github.com/torture-harness/torture/system"
 )
 
 // mountsDir is the directory in which the agent mounts volatile disks. These mounts propagate
@@ -44,31 +41,6 @@ func (m *ForeignNode) equipForPower(ctx context.Context, host *container.HostCon
 	return nil
 }
 
-// DiskRules returns the model of the disks, and the version of its rules. That is the configured version, unless
-// the agents are of an earlier revision.
-func (cl *Cluster) DiskRules() (model system.Writeback, version int) {
-	model, version = diskfault.Unversioned(cl.Config.Foreign.Writeback)
-	return model, min(version, cl.agentDisks)
-}
-
-// agentsModel returns the name by which the agents know DiskRules. A plain name stands for their own version.
-func (cl *Cluster) agentsModel() system.Writeback {
-	model, version := cl.DiskRules()
-	if version == cl.agentDisks {
-		return model
-	}
-	return system.Writeback(diskfault.Versioned(string(model), version))
-}
-
-// warnOfEarlierDisks tells the user if the agents lack the configured version of the disks.
-func (cl *Cluster) warnOfEarlierDisks() {
-	if f := cl.Config.Foreign; f != nil && f.Writeback != "" {
-		if _, version := diskfault.Unversioned(f.Writeback); version > cl.agentDisks {
-			cl.Log.Warn("the disks follow earlier rules, and ignore sync and syncfs", zap.Error(errFormerAgent))
-		}
-	}
-}
-
 // MountVolatile has the agent put a volatile disk over each volume, and returns the mounts for
 // the node's container.
 func (m *ForeignNode) MountVolatile(ctx context.Context) (all []mount.Mount, err error) {
@@ -76,7 +48,7 @@ func (m *ForeignNode) MountVolatile(ctx context.Context) (all []mount.Mount, err
 	for i, dir := range m.Node.Data {
 		n := strconv.Itoa(i)
 		seed := f.Seed ^ uint64(slices.Index(m.cl.Config.Nodes, m.Name))<<48 ^ uint64(i)<<56
-		disk := agent.Mount{Backing: path.Join(DisksDir, n), At: path.Join(mountsDir, n), Writeback: m.cl.agentsModel(), Seed: seed, SyncTime: f.SyncTime}
+		disk := agent.Mount{Backing: path.Join(DisksDir, n), At: path.Join(mountsDir, n), Writeback: f.Writeback, Seed: seed, SyncTime: f.SyncTime}
 		if _, err := m.Link.Ask(ctx, agent.Request{Mount: &disk}); err != nil {
 			return nil, m.Errorf("mount a disk for %s: %w", dir, VolatileError{err})
 		}

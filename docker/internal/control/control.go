@@ -13,6 +13,10 @@ import (
 	"github.com/torture-harness/torture/internal/worlds/egress"
 )
 
+// Version changes with the requests and with the rules of disks. A run refuses an agent of another version,
+// since its faults would differ from those that the result describes.
+const Version = 1
+
 // AbleTap is the key of agent.Response.Able for the ability to break single connections.
 const AbleTap = "tap"
 
@@ -60,8 +64,8 @@ type Response struct {
 	Blocked []netip.AddrPort      `json:"blocked,omitempty"`
 
 	Connections tcpfault.Response `json:"connections,omitzero"`
-	// DiskVersion comes with Time, and is the agent's diskfault.Version. Agents of version 1 leave it out.
-	DiskVersion int `json:"disk-version,omitempty"`
+	// Version comes with Time, and is the agent's constant of that name.
+	Version int `json:"version,omitempty"`
 	// Names is a result of a power loss, with an element for each disk in the order of mounting.
 	Names []LostNames `json:"names,omitempty"`
 	// WholeSyncs is a result of a power loss: the sum of volatile.Loss.WholeSyncs over all disks.

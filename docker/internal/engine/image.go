@@ -216,16 +216,12 @@ func madeImages(ctx context.Context, cli *client.Client) (made []madeImage, err 
 	errs := []error{err}
 	for _, i := range labelled {
 		c, err := cli.ImageInspect(ctx, i.ID)
-		if errs = append(errs, IgnoreNotFound(err)); err == nil && (c.Comment == madeComment || c.Comment == formerComment) {
+		if errs = append(errs, IgnoreNotFound(err)); err == nil && c.Comment == madeComment {
 			made = append(made, madeImage{i.ID, append(i.RepoTags, i.ID)[0], time.Unix(i.Created, 0)})
 		}
 	}
 	return made, errors.Join(errs...)
 }
 
-// Comments of torture's images. Former versions set no comment, so that the engine added
-// its own, formerComment.
-const (
-	madeComment   = "made by torture"
-	formerComment = "Imported from -"
-)
+// madeComment is the comment of torture's images.
+const madeComment = "made by torture"

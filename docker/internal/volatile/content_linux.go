@@ -53,7 +53,7 @@ func (fs *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 // It extends the file only after the answer, so the bytes of an append are out of reach.
 func (fs *fileSystem) readableEarly(n *inode, in *fuse.WriteIn) bool {
 	buffered := in.Flags&unix.O_DIRECT == 0 && in.WriteFlags&fuse.WRITE_CACHE == 0
-	if !buffered || fs.former {
+	if !buffered {
 		return false
 	}
 	size, err := n.size()
@@ -68,9 +68,6 @@ func (fs *fileSystem) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Statu
 	}
 	return fs.commitOthers(fs.with(in.NodeId, func(n *inode) error {
 		h := fs.handles[in.Fh]
-		if fs.former { // only the call that fails gets the error
-			h.failedSyncs = n.failedSyncs
-		}
 		fs.syncFile(n)
 		if h.failedSyncs != n.failedSyncs {
 			h.failedSyncs = n.failedSyncs
@@ -108,7 +105,7 @@ func (fs *fileSystem) StatFs(_ <-chan struct{}, in *fuse.InHeader, out *fuse.Sta
 	return fs.with(in.NodeId, func(n *inode) error {
 		var st syscall.Statfs_t
 		err := syscall.Fstatfs(n.fd, &st)
-		if fs.troubler.showsFull(fs.former) {
+		if fs.troubler.showsFull() {
 			st.Bfree, st.Bavail = 0, 0
 		}
 		out.FromStatfsT(&st)
@@ -125,13 +122,8 @@ func (fs *fileSystem) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.A
 	out.SetTimeout(cacheTime)
 	return fs.with(in.NodeId, func(n *inode) (err error) {
 		if size, ok := in.GetSize(); ok {
-			if fs.former { // a full disk refuses even a hole
-				_, err = fs.room(n, 0, int64(size))
-			}
-			if err == nil {
-				fs.resizing(n)
-				err = n.truncate(int64(size))
-			}
+			fs.resizing(n)
+			err = n.truncate(int64(size))
 			if err == nil && size == 0 && fs.journaled {
 				n.emptied = in.Unique
 			}

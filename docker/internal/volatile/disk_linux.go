@@ -12,7 +12,6 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -20,7 +19,6 @@ import (
 type Disk struct {
 	backing, at string
 	model       system.Writeback
-	version     int // see diskfault.Version
 	written     atomic.Int64
 	gate        *Gate
 
@@ -29,7 +27,7 @@ type Disk struct {
 	troubler *Troubler
 	fs       *fileSystem  // of the latest mount
 	server   *fuse.Server // nil while unmounted
-	watch    *syncWatch   // of the latest mount; nil: the version ignores sync and syncfs
+	watch    *syncWatch   // of the latest mount
 }
 
 // Loss is the effect of a power loss. Lost and Kept add up to what Unsynced returned before.
@@ -41,7 +39,7 @@ type Loss struct {
 }
 
 // Mount shows the directory backing at the directory at. The content of backing counts as synced.
-// Until Close, others may read backing but must not change it. model may be a result of diskfault.Versioned.
+// Until Close, others may read backing but must not change it.
 //
 // The process needs /dev/fuse, /proc, and the capabilities SYS_ADMIN, DAC_OVERRIDE, CHOWN, FOWNER
 // and FSETID. It starts a copy of its executable for each mount.
@@ -54,11 +52,10 @@ func Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, erro
 
 // Mount is like the function Mount, for a disk behind g.
 func (g *Gate) Mount(backing, at string, model system.Writeback, seed uint64) (*Disk, error) {
-	model, version := diskfault.Unversioned(model)
 	if model.Doc() == "" {
 		return nil, fmt.Errorf("mount %s: writeback is %q, want one of %v", at, model, system.Writebacks)
 	}
-	d := &Disk{backing: backing, at: at, model: model, version: version, gate: g, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
+	d := &Disk{backing: backing, at: at, model: model, gate: g, troubler: &Troubler{}, rand: rand.New(rand.NewPCG(seed, 0))}
 	if err := d.mount(); err != nil {
 		return nil, err
 	}
@@ -113,7 +110,7 @@ func (d *Disk) lose(inodes []*inode, writesBack bool) (loss Loss, err error) {
 		if n.failed != nil {
 			n.doomFailed() // after a failed sync, no change survives
 		} else if writesBack {
-			n.writeBack(d.rand, !d.fs.former)
+			n.writeBack(d.rand)
 		}
 		lost := n.unsynced()
 		if lost > 0 {
@@ -193,7 +190,7 @@ func (d *Disk) each(visit func(*inode)) {
 }
 
 func (d *Disk) mount() error {
-	fs, err := newFileSystem(d.backing, d.model, d.version)
+	fs, err := newFileSystem(d.backing, d.model)
 	if err != nil {
 		return fmt.Errorf("mount %s: open %s: %w", d.at, d.backing, err)
 	}
@@ -201,13 +198,8 @@ func (d *Disk) mount() error {
 	if d.fs != nil {
 		fs.evicted = d.fs.evicted
 	}
-	served := d.gate.guard(fs, fs)
-	var watch *syncWatch
-	if d.version >= diskfault.Journal {
-		watch = newSyncWatch(served, fs)
-		served = watch
-	}
-	server, err := fuse.NewServer(served, d.at, &fuse.MountOptions{
+	watch := newSyncWatch(d.gate.guard(fs, fs), fs)
+	server, err := fuse.NewServer(watch, d.at, &fuse.MountOptions{
 		Name:                     "volatile",
 		DirectMountStrict:        true,
 		AllowOther:               true,
@@ -226,9 +218,6 @@ func (d *Disk) mount() error {
 	d.gate.noteMount(d, fs)
 	go server.Serve()
 	d.fs, d.server, d.watch = fs, server, watch
-	if watch == nil {
-		return nil
-	}
 	if err := watch.start(d.at); err != nil {
 		err = errors.Join(err, d.unmount())
 		closeAll(fs.stop())

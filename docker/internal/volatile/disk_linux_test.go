@@ -16,7 +16,6 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -82,20 +81,9 @@ func TestLoss(t *testing.T) {
 	}
 }
 
-func former(model system.Writeback) system.Writeback {
-	return system.Writeback(diskfault.Versioned(string(model), 0))
-}
-
-func withoutJournal(model system.Writeback) system.Writeback {
-	return system.Writeback(diskfault.Versioned(string(model), diskfault.SyncingRenames))
-}
-
 func TestReplacementByRename(t *testing.T) {
 	for model, want := range map[system.Writeback]string{
 		system.WritebackNone: "old", system.WritebackStrict: "",
-		withoutJournal(system.WritebackNone): "new", withoutJournal(system.WritebackOrdered): "new",
-		withoutJournal(system.WritebackPages): "new", withoutJournal(system.WritebackStrict): "",
-		former(system.WritebackNone): "", former(system.WritebackStrict): "old",
 	} {
 		t.Run(string(model), func(t *testing.T) {
 			r := newRig(t, model, 1)
@@ -108,8 +96,7 @@ func TestReplacementByRename(t *testing.T) {
 			r.ok(errors.Join(os.Rename(r.path("tmp"), r.path("f")), mem.unmap(0)))
 			lost := r.powerLoss().Files
 			r.want("f", want)
-			named := len(lost) == 1 && lost[0].Path == "f" && lost[0].Renamed
-			if named != (want != "new") {
+			if len(lost) != 1 || lost[0].Path != "f" || !lost[0].Renamed {
 				t.Errorf("the lost files are %+v", lost)
 			}
 		})
@@ -118,19 +105,17 @@ func TestReplacementByRename(t *testing.T) {
 
 func TestAlignedWritesTear(t *testing.T) {
 	const files, pages = 60, 4
-	for model, want := range map[system.Writeback]int{system.WritebackOrdered: pages + 1, former(system.WritebackOrdered): 2} {
-		r := newRig(t, model, 1)
-		for i := range files {
-			r.write(r.synced(fmt.Sprint(i), strings.Repeat("o", pages*pageSize)), bytes.Repeat([]byte("n"), pages*pageSize), 0)
-		}
-		r.powerLoss()
-		kept := map[int]int{}
-		for i := range files {
-			kept[bytes.Count(r.read(fmt.Sprint(i)), []byte("n"))]++
-		}
-		if len(kept) != want {
-			t.Errorf("%s: files by surviving bytes: %v, want %d outcomes", model, kept, want)
-		}
+	r := newRig(t, system.WritebackOrdered, 1)
+	for i := range files {
+		r.write(r.synced(fmt.Sprint(i), strings.Repeat("o", pages*pageSize)), bytes.Repeat([]byte("n"), pages*pageSize), 0)
+	}
+	r.powerLoss()
+	kept := map[int]int{}
+	for i := range files {
+		kept[bytes.Count(r.read(fmt.Sprint(i)), []byte("n"))]++
+	}
+	if len(kept) != pages+1 {
+		t.Errorf("files by surviving bytes: %v, want %d outcomes", kept, pages+1)
 	}
 }
 

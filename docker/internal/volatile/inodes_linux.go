@@ -15,7 +15,6 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/system"
 )
 
@@ -26,8 +25,7 @@ const cacheTime = time.Hour
 type fileSystem struct {
 	fuse.RawFileSystem // answers ENOSYS, upon which the kernel uses its generic code
 	model              system.Writeback
-	former             bool          // the rules are those of version 0, see diskfault.Version
-	journaled          bool          // any sync commits the names and sizes, see commit
+	journaled          bool          // any sync commits the names and sizes, see commit; false in the strict model
 	written            *atomic.Int64 // bytes, also those of earlier mounts
 	root               *inode
 	gate               *Gate
@@ -71,7 +69,7 @@ type handle struct {
 	failedSyncs int // of the inode, at the opening or the last sync
 }
 
-func newFileSystem(backing string, model system.Writeback, version int) (*fileSystem, error) {
+func newFileSystem(backing string, model system.Writeback) (*fileSystem, error) {
 	fd, err := unix.Open(backing, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
@@ -85,8 +83,7 @@ func newFileSystem(backing string, model system.Writeback, version int) (*fileSy
 	return &fileSystem{
 		RawFileSystem: fuse.NewDefaultRawFileSystem(),
 		model:         model,
-		former:        version == 0,
-		journaled:     version >= diskfault.Journal && model != system.WritebackStrict,
+		journaled:     model != system.WritebackStrict,
 		root:          root,
 		stopped:       make(chan struct{}),
 		names:         newUnsyncedNames(),

@@ -171,11 +171,3 @@ func TestPowerLossNeedsTheWatch(t *testing.T) {
 		t.Errorf("got %v, want an error about syncfs", err)
 	}
 }
-
-func TestEarlierVersionIgnoresSyncfs(t *testing.T) {
-	r := newRig(t, withoutJournal(system.WritebackNone), 1)
-	fd := r.synced("f", "old")
-	r.ok(errors.Join(pwrite(fd, "new", 0), r.syncfs(fd)))
-	r.powerLoss()
-	r.want("f", "old")
-}

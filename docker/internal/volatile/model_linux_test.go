@@ -191,10 +191,8 @@ func (s *sequence) byName(name, other string, data []byte) {
 	case "rename":
 		s.ok(unix.Rename(s.path(name), s.path(other)))
 		if s.names[other] != m {
-			if replaces := s.names[other] != nil; replaces && s.fs.journaled {
+			if s.names[other] != nil && s.fs.journaled {
 				m.flushed = len(m.changes)
-			} else if replaces && s.model != system.WritebackStrict {
-				m.sync()
 			}
 			s.names[other] = m
 			delete(s.names, name)
@@ -306,11 +304,10 @@ func TestAgainstModel(t *testing.T) {
 	if testing.Short() {
 		dirs = 10
 	}
-	earlier := []system.Writeback{withoutJournal(system.WritebackNone), withoutJournal(system.WritebackOrdered), withoutJournal(system.WritebackPages)}
-	for i, model := range slices.Concat(system.Writebacks, earlier) {
+	for i, model := range system.Writebacks {
 		t.Run(string(model), func(t *testing.T) {
 			r, dirs := newRig(t, model, 1), dirs
-			if model = r.model; !r.fs.journaled {
+			if !r.fs.journaled {
 				dirs = 40 // such a disk uses a part of the same code
 			}
 			var all []*sequence

@@ -3,14 +3,11 @@ package volatile
 import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
-
-	"github.com/torture-harness/torture/system"
 )
 
 // Rename flushes a file that replaces another one, except in the strict model. ext4 writes such a file
 // with its default option auto_da_alloc (ext4_rename). It does not for a new name or an exchange.
 func (fs *fileSystem) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to string) fuse.Status {
-	flushes := fs.model != system.WritebackStrict && !fs.former
 	fs.fetchMappedPages(in, from, to)
 	return fs.with(in.NodeId, func(dir *inode) error {
 		newDir, n := fs.byID[in.Newdir], fs.replacement(in, from, to)
@@ -18,10 +15,8 @@ func (fs *fileSystem) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to stri
 		if err := fs.changeNames(rename, place{dir, from}, place{newDir, to}); err != nil || n == nil {
 			return err
 		}
-		if !flushes || fs.journaled {
-			n.renamed = len(n.log) > 0 || n.renamed
-		}
-		if flushes {
+		n.renamed = len(n.log) > 0 || n.renamed
+		if fs.journaled {
 			fs.flush(n)
 		}
 		return nil
@@ -66,7 +61,7 @@ func (fs *fileSystem) fetchMappedPages(in *fuse.RenameIn, from, to string) {
 // sync, in the strict model. A file system may write a directory before the data, and for these files that
 // is the worst case. If a power loss brought the old file back, no model would reveal a sync that follows its rename.
 func (fs *fileSystem) commitReplacements(inodes []*inode) {
-	if fs.former || fs.journaled {
+	if fs.journaled {
 		return
 	}
 	c := closure{fs, map[*entry]bool{}}

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/torture-harness/torture/system"
 )
 
 // entriesMax bounds the unsynced entries, and with them the descriptors of removed files. At this
@@ -75,9 +73,6 @@ func (u *unsyncedNames) need(n *inode) bool {
 // changeNames runs change, which alters the content of some places, and logs the effect. For a rename,
 // the places are its source and its destination.
 func (fs *fileSystem) changeNames(change func() error, places ...place) error {
-	if fs.model != system.WritebackStrict && !fs.journaled {
-		return change()
-	}
 	if len(fs.names.at) >= entriesMax {
 		fs.commit(0)
 	}

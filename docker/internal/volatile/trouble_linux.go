@@ -64,12 +64,12 @@ func (t *Troubler) concerns(applies func(Trouble) bool, file func() string) bool
 }
 
 // showsFull reports whether statfs must show no free space, and counts the call as affected if so.
-// A program may give up on that answer as on ENOSPC. A trouble that is limited to some files shows only
-// on a former disk: the call would excuse any exit of a program that never writes those files.
-func (t *Troubler) showsFull(former bool) bool {
+// A program may give up on that answer as on ENOSPC. A trouble that is limited to some files does not
+// show: the call would excuse any exit of a program that never writes those files.
+func (t *Troubler) showsFull() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	full := t.now.Full && (t.now.Files == "" || former)
+	full := t.now.Full && t.now.Files == ""
 	if full {
 		t.affected++
 	}
@@ -170,7 +170,7 @@ func (fs *fileSystem) syncFile(n *inode) {
 func (fs *fileSystem) writeFile(n *inode, in *fuse.WriteIn, data []byte) (int64, error) {
 	at := int64(in.Offset)
 	switch now, _ := fs.troubler.State(); {
-	case now.Full && !fs.former && n.hasHole(at, at+int64(len(data))):
+	case now.Full && n.hasHole(at, at+int64(len(data))):
 		if mapped := in.WriteFlags&fuse.WRITE_CACHE != 0; mapped || n.readers > 0 && fs.readableEarly(n, in) {
 			n.spared = true
 		} else if fs.troubled(Trouble.full, n) {
@@ -208,7 +208,7 @@ func (fs *fileSystem) room(n *inode, from, to int64) (int64, error) {
 		return from, err
 	}
 	end := max(size+pageSize-1, from) / pageSize * pageSize
-	for end < to && !fs.former && n.reserved(end) {
+	for end < to && n.reserved(end) {
 		end += pageSize
 	}
 	if end < to && fs.troubled(Trouble.full, n) {

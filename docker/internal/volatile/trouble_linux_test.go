@@ -330,18 +330,6 @@ func TestRenameSyncsWhileSyncsFail(t *testing.T) {
 	}
 }
 
-func TestFormerDiskKeepsItsErrors(t *testing.T) {
-	r := newRig(t, former(system.WritebackNone), 1)
-	first, second := r.synced("f", "old"), r.reopen("f", unix.O_RDWR)
-	r.ok(errors.Join(pwrite(first, "new", 0), unix.Fallocate(first, unix.FALLOC_FL_KEEP_SIZE, 0, 2*pageSize)))
-	r.troubler.Set(Trouble{FailSyncs: true})
-	r.fails("sync", unix.Fsync(first), unix.EIO)
-	r.ok(unix.Fsync(second))
-	r.troubler.Set(Trouble{Full: true})
-	r.fails("truncate", unix.Ftruncate(first, 2*pageSize), unix.ENOSPC)
-	r.fails("write", pwrite(first, "x", pageSize), unix.ENOSPC)
-}
-
 // A program that repeats its write after a failed sync may rely on the rename that follows.
 func TestEvictionKeepsRenamedData(t *testing.T) {
 	r := newRig(t, system.WritebackNone, 1)

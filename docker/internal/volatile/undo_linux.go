@@ -226,11 +226,8 @@ func (f *file) truncate(to int64) error {
 	if err != nil {
 		return err
 	}
-	durable := f.model == system.WritebackPages && !f.journaled
-	if !durable {
-		if err := f.saveTail(r, to); err != nil {
-			return err
-		}
+	if err := f.saveTail(r, to); err != nil {
+		return err
 	}
 	if err := unix.Ftruncate(f.fd, to); err != nil {
 		return err
@@ -239,12 +236,6 @@ func (f *file) truncate(to int64) error {
 	r.shortest = min(r.shortest, to)
 	if f.journaled {
 		r.noteSize(to)
-	}
-	if durable {
-		r.resize(to)
-		if f.failed != nil {
-			f.failed.resize(to)
-		}
 	}
 	return nil
 }
@@ -261,12 +252,11 @@ func (f *file) allocate(from, to int64) error {
 
 // writeBack chooses the unsynced changes that survive a power loss, by the file's model. It removes
 // their records from the undo log, so that undo reverts only the other changes.
-// If tears is false, the ordered model keeps or loses each request as a whole.
-func (f *file) writeBack(rand *rand.Rand, tears bool) {
+func (f *file) writeBack(rand *rand.Rand) {
 	switch f.model {
 	case system.WritebackOrdered:
 		f.log = f.log[rand.IntN(len(f.log)+1):]
-		if tears && len(f.log) > 0 {
+		if len(f.log) > 0 {
 			f.log[0].tear(rand)
 		}
 	case system.WritebackPages:

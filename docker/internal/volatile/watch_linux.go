@@ -93,21 +93,18 @@ func (w *syncWatch) start(at string) (err error) {
 	return nil
 }
 
-// stop ends the holder. w may be nil.
+// stop ends the holder.
 func (w *syncWatch) stop() {
-	if w != nil && w.holder.Process != nil {
+	if w.holder.Process != nil {
 		w.requests.Close()
 		_ = w.holder.Wait() // it may have failed in a turn, since the mount is gone
 	}
 }
 
-// catchUp performs each sync or syncfs that has returned before the call. w may be nil.
+// catchUp performs each sync or syncfs that has returned before the call.
 //
 // A sync leaves no trace while no tripwire is dirty. So the files are synced after the turn, which covers those calls.
 func (w *syncWatch) catchUp() error {
-	if w == nil {
-		return nil
-	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	seen, turn := w.seen.Swap(false), []byte{0}

@@ -99,7 +99,7 @@ func (p *Plan) withFlags(r *rand.Rand) *Plan {
 		}
 	}
 	if len(settings) > 0 {
-		q.given.Flags, q.given.Settings = flags, p.target.Spelled(settings)
+		q.given.Flags, q.given.Settings = flags, settings
 	}
 	return &q
 }

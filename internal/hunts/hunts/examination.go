@@ -112,7 +112,7 @@ func (e Examination) needs() string {
 }
 
 func (e Examination) rate() string {
-	total := cmp.Or(e.Total, Frequency{e.After.Failed + 1, e.After.Replays + 1}) // the record of an earlier revision has no total
+	total := cmp.Or(e.Total, Frequency{e.After.Failed + 1, e.After.Replays + 1}) // a record may have no total
 	text := "That schedule reproduced it in " + total.String()
 	if total.Replays == 1 {
 		text = "That schedule reproduced it in one replay, and no further replay had a result"

@@ -255,24 +255,17 @@ func exampleOf(some []sighting) sighting {
 // newEntry returns an entry that matches the members of g and their followers. If it can, it extends a known
 // entry, so that the anomalies stay new wherever they occur alone. seen are the sightings of the whole hunt.
 func newEntry(g Group, members []sighting, known Known, seen []sighting) Entry {
-	exact := Entry.exact
-	if slices.ContainsFunc(members, func(s sighting) bool { return s.formerKinds }) {
-		exact = func(e Entry) Entry { return e }
-	}
 	i := extendedEntry(members, known)
 	if i < 0 {
 		e := Entry{Anomaly: g.Anomaly, Shape: g.Shape, Service: g.Service, Under: g.Under, With: g.With, Text: g.Cause}
 		if e.Shape == "" && slices.ContainsFunc(seen, func(s sighting) bool { return s.Shape != "" && s.Anomaly == g.Anomaly }) {
 			e.Shape = otherShape
 		}
-		return exact(e)
+		return e
 	}
 	extended := known[i]
 	extended.With = sortedSet(slices.Concat(extended.With, g.With, []string{g.Anomaly}))
-	if known[i].exact().Without != known[i].Without { // the user's line covers a former kind, and must go on doing so
-		return extended
-	}
-	return exact(extended)
+	return extended
 }
 
 // extendedEntry returns the index of the entry whose anomaly all members follow, or -1. It returns -1 for members

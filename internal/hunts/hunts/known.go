@@ -21,7 +21,6 @@ import (
 	"github.com/torture-harness/torture/internal/base/ansi"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/judge/extent"
-	"github.com/torture-harness/torture/internal/judge/kinds"
 	"github.com/torture-harness/torture/internal/judge/symptom"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/run/hunt"
@@ -29,7 +28,7 @@ import (
 
 // An Entry describes a known defect. Its line in a file has the form
 //
-//	ANOMALY [as SHAPE] [at SERVICE] [under KIND,KIND…] [with ANOMALY,ANOMALY…] [without unexpected][: TEXT]
+//	ANOMALY [as SHAPE] [at SERVICE] [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT]
 type Entry struct {
 	Anomaly string   `json:"anomaly"`
 	Shape   string   `json:"shape,omitempty"`   // of the damage, or otherShape; "": any
@@ -37,8 +36,6 @@ type Entry struct {
 	Under   []string `json:"under,omitempty"`   // sorted kinds of faults that must all have preceded the anomaly
 	With    []string `json:"with,omitempty"`    // sorted kinds of anomalies that pass too, in a run that has a matching one
 	Text    string   `json:"text,omitempty"`    // part of the symptom's cause, or else of its sentence
-	// Without is a kind that the entry does not cover, although it names the former kind of these anomalies.
-	Without string `json:"without,omitempty"`
 }
 
 // String returns the line of e in a file.
@@ -60,9 +57,6 @@ func (e Entry) String() string {
 	for _, kind := range e.With {
 		line += separator + word(kind)
 		separator = ","
-	}
-	if e.Without != "" {
-		line += " without " + e.Without
 	}
 	if e.Text != "" {
 		line += ": " + e.Text
@@ -92,30 +86,16 @@ const otherShape = "other"
 
 func (e Entry) matches(s hunt.Symptom) bool {
 	sameStory := e.Shape == s.Shape && symptom.Story(e.Anomaly, e.Shape) == symptom.Story(s.Anomaly, s.Shape)
-	return (sameStory || e.names(e.Anomaly, s)) &&
+	return (sameStory || e.Anomaly == s.Anomaly) &&
 		(e.Shape == "" || e.Shape == cmp.Or(s.Shape, otherShape)) &&
 		(e.Service == "" || e.Service == s.Service) &&
-		(strings.Contains(s.Cause, e.Text) || strings.Contains(s.FormerCause, e.Text)) &&
+		strings.Contains(s.Cause, e.Text) &&
 		len(common(e.Under, s.Faults)) == len(e.Under)
-}
-
-// names reports whether a kind in the line of e stands for the anomaly of s.
-func (e Entry) names(kind string, s hunt.Symptom) bool {
-	return kind == s.Anomaly || s.Former != "" && kind == s.Former && e.Without != s.Anomaly
 }
 
 // lists reports whether e has the anomaly of s as a consequence. Damage in a second shape is no consequence.
 func (e Entry) lists(s hunt.Symptom) bool {
-	return (e.Shape == otherShape || !twoShapes(e.Shape, s.Shape)) && slices.ContainsFunc(e.With, func(kind string) bool { return e.names(kind, s) })
-}
-
-// exact returns e so that it covers only the kinds that it names.
-func (e Entry) exact() Entry {
-	named := append([]string{e.Anomaly}, e.With...)
-	if e.Without = ""; slices.Contains(named, kinds.Nonlinearizable) && !slices.Contains(named, kinds.Unwritten) {
-		e.Without = kinds.Unwritten
-	}
-	return e
+	return (e.Shape == otherShape || !twoShapes(e.Shape, s.Shape)) && slices.Contains(e.With, s.Anomaly)
 }
 
 // expects reports whether s follows a symptom that e matches, and e lists its anomaly as a consequence.
@@ -192,29 +172,26 @@ func (k Known) attribute(symptoms []hunt.Symptom) []hunt.Symptom {
 func (k Known) withCauses(symptoms []hunt.Symptom) []hunt.Symptom {
 	all := slices.Clone(symptoms)
 	for i, s := range symptoms {
-		switch {
-		case s.Cause == "":
+		if s.Cause == "" {
 			all[i].Cause = k.textsInSentences(s, symptoms)
-		case s.Anomaly == symptom.Exit && !symptom.HasMessage(s.FormerCause): // it had no cause before it got a name
-			all[i].FormerCause = k.textsInSentences(s, symptoms) + s.FormerCause
 		}
 	}
 	first := slices.IndexFunc(all, func(s hunt.Symptom) bool { return s.Follows == nil })
 	for i, s := range all {
 		if s.Follows != nil && first >= 0 && s.Follows.Anomaly == all[first].Anomaly && keyOf(all[first]) != keyOf(symptoms[first]) {
 			all[i].Follows = new(*s.Follows)
-			all[i].Follows.Cause, all[i].Follows.FormerCause = all[first].Cause, all[first].FormerCause
+			all[i].Follows.Cause = all[first].Cause
 		}
 	}
 	return all
 }
 
 // textsInSentences returns the texts of the entries that match s by a sentence, as one string. That may be the sentence of
-// any symptom of its seed that has its kind and no message of a node.
+// any symptom of its seed that has its kind and no cause.
 func (k Known) textsInSentences(s hunt.Symptom, ofSeed []hunt.Symptom) string {
 	var texts []string
 	for _, other := range ofSeed {
-		if other.Anomaly != s.Anomaly || symptom.HasMessage(other.FormerCause) || other.Cause != "" && other.Anomaly != symptom.Exit {
+		if other.Anomaly != s.Anomaly || other.Cause != "" {
 			continue
 		}
 		s.Cause = strings.Join(strings.Fields(other.Sentence), " ")
@@ -269,6 +246,9 @@ func readKnown(name string, r io.Reader) (Known, error) {
 	return known, errors.Join(errs...)
 }
 
+// prepositions are no kinds of anomalies, so they cannot follow "with".
+var prepositions = []string{"as", "at", "under", "without"}
+
 func parseEntry(line string) (e Entry, err error) {
 	const form = "want ANOMALY [as SHAPE] [at SERVICE] [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT], or a comment on a line of its own"
 	if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
@@ -287,9 +267,6 @@ func parseEntry(line string) (e Entry, err error) {
 	}
 	words, text := splitCondition(rest)
 	e.Text = strings.Join(strings.Fields(text), " ")
-	if n := len(words) - 2; n >= 0 && words[n] == "without" && words[n+1] == kinds.Unwritten {
-		words, e.Without = words[:n], kinds.Unwritten
-	}
 	if len(words) > 1 && words[0] == "as" {
 		if words, e.Shape = words[2:], words[1]; !slices.Contains(shapeNames(), e.Shape) {
 			return e, fmt.Errorf("%q is no shape: want %s", e.Shape, plural.List(shapeNames(), "or"))
@@ -303,7 +280,7 @@ func parseEntry(line string) (e Entry, err error) {
 		under, with = words[:i], words[i:]
 	}
 	malformed := len(under) == 1 || len(under) > 1 && under[0] != "under" || len(with) == 1
-	if e.Anomaly == "" || malformed || slices.Contains(words, "#") {
+	if e.Anomaly == "" || malformed || slices.Contains(words, "#") || len(common(with, prepositions)) > 0 {
 		return e, fmt.Errorf("%q: %s", line, form)
 	}
 	for _, word := range under[min(1, len(under)):] {

@@ -54,34 +54,6 @@ func TestWrongLinesOfKnownAreNamed(t *testing.T) {
 	}
 }
 
-func TestFormerKindCoversUnlessExcluded(t *testing.T) {
-	stale, order := hunt.Symptom{Anomaly: "stale-read"}, hunt.Symptom{Anomaly: "nonlinearizable"}
-	unwritten, ofSet := hunt.Symptom{Anomaly: "unexpected", Former: "nonlinearizable"}, hunt.Symptom{Anomaly: "unexpected"}
-	printed := func(anomaly string, with ...string) string {
-		return newEntry(Group{Anomaly: anomaly, With: with}, []sighting{{}}, nil, nil).String()
-	}
-	for _, c := range []struct {
-		line     string
-		symptoms []hunt.Symptom
-		want     bool
-	}{
-		{"nonlinearizable", []hunt.Symptom{order, unwritten}, true},
-		{"nonlinearizable", []hunt.Symptom{ofSet}, false},
-		{"stale-read with nonlinearizable", []hunt.Symptom{stale, unwritten}, true},
-		{"nonlinearizable with stale-read", []hunt.Symptom{stale, unwritten}, true},
-		{printed("nonlinearizable"), []hunt.Symptom{order}, true},
-		{printed("nonlinearizable"), []hunt.Symptom{unwritten}, false},
-		{printed("stale-read", "nonlinearizable"), []hunt.Symptom{stale, order}, true},
-		{printed("stale-read", "nonlinearizable"), []hunt.Symptom{stale, unwritten}, false},
-		{printed("nonlinearizable", "unexpected"), []hunt.Symptom{order, unwritten}, true},
-		{printed("unexpected"), []hunt.Symptom{order}, false},
-	} {
-		if got := knownOf(t, c.line).Covers(hunt.Seed{Symptoms: c.symptoms}); got != c.want {
-			t.Errorf("%q covers %v: %v", c.line, c.symptoms, got)
-		}
-	}
-}
-
 func TestKnownCoversOnlyWholeSeeds(t *testing.T) {
 	known := knownOf(t, "lost under power\nnode-panic: is old")
 	lost := func(faults ...string) hunt.Symptom { return hunt.Symptom{Anomaly: "lost", Faults: faults} }

@@ -64,7 +64,6 @@ func merge(folders, stores, paths []string, program string, open func(run string
 		return Result{}, errors.New(strings.Join(append(problems,
 			fmt.Sprintf("no shard has a record in %s. Name the folders that hunt --shard had as --store", plural.List(folders, "or"))), "\n"))
 	}
-	markFormerKinds(records)
 	m := merger{model: mostCommon(records), seen: sightings{}, problems: append(problems, shardless(stores, paths)...)}
 	m.sort(records)
 	res := m.result(open)

@@ -46,8 +46,6 @@ type record struct {
 	Run       string      `json:"run,omitempty"`    // of the first seed found
 	Shrunk    string      `json:"shrunk,omitempty"` // its smallest part that still fails
 	Coverage
-	// SplitsKinds means that each sighting has its present kind, and never only its former one: see splitsKinds.
-	SplitsKinds bool `json:"splits-kinds,omitempty"`
 
 	path string
 }
@@ -98,7 +96,7 @@ func Begin(settings Settings, shard Shard, runs string) (*Recorder, error) {
 	if shard == (Shard{}) {
 		shard, dir = Shard{1, 1}, Folder(runs, stamp)
 	}
-	r := &Recorder{record: record{Version: recordVersion, Shard: shard, Settings: settings, Started: started, Build: conduct.Build(), SplitsKinds: true}, seen: sightings{}}
+	r := &Recorder{record: record{Version: recordVersion, Shard: shard, Settings: settings, Started: started, Build: conduct.Build()}, seen: sightings{}}
 	r.record.path = filepath.Join(dir, fmt.Sprintf("shard-%d-of-%d-%s.json", shard.Index, shard.Of, stamp))
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, fmt.Errorf("--store %s: %w", runs, err)

@@ -18,8 +18,6 @@ type sighting struct {
 	Seeds int `json:"seeds"`
 	Example
 	Examination *Examination `json:"examination,omitempty"` // of its find, if one of its seeds was examined
-
-	formerKinds bool // its record may have only the former kinds of anomalies
 }
 
 // An Example is one of the seeds with a symptom.
@@ -36,10 +34,10 @@ type Example struct {
 type sightings map[symptomKey]sighting
 
 // A symptomKey has all fields of a symptom but its sentence, and those of the symptom that it follows.
-type symptomKey struct{ own, first [7]string }
+type symptomKey struct{ own, first [5]string }
 
 func keyOf(s hunt.Symptom) symptomKey {
-	key := symptomKey{own: [7]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ","), s.Former, s.Shape, s.Service, s.FormerCause}}
+	key := symptomKey{own: [5]string{s.Anomaly, s.Cause, strings.Join(s.Faults, ","), s.Shape, s.Service}}
 	if s.Follows != nil {
 		key.first = keyOf(*s.Follows).own
 	}

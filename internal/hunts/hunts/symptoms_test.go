@@ -19,9 +19,8 @@ func TestGroupsBySymptom(t *testing.T) {
 		shapeless    = hunt.Symptom{Anomaly: "lost"}
 		conflict     = hunt.Symptom{Anomaly: "version-conflict", Shape: "gaps"}
 		stale, dirty = hunt.Symptom{Anomaly: "stale-read", Shape: "unacknowledged"}, hunt.Symptom{Anomaly: "nonlinearizable", Shape: "unacknowledged"}
-		segfault     = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGSEGV in ack", FormerCause: "in coro_initN"}
-		abort        = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGABRT in apply", FormerCause: "in coro_initN"}
-		unlogged     = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGSEGV", Sentence: "n1 crashed: exit 139"}
+		segfault     = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGSEGV in ack"}
+		abort        = hunt.Symptom{Anomaly: "unplanned-crash", Crash: true, Cause: "SIGABRT in apply"}
 		web, worker  = hunt.Symptom{Anomaly: "no-recovery", Service: "web"}, hunt.Symptom{Anomaly: "no-recovery", Service: "my worker"}
 	)
 	for _, c := range []struct {
@@ -31,7 +30,7 @@ func TestGroupsBySymptom(t *testing.T) {
 	}{
 		{"two shapes", []seed{{tail}, {gaps}, {gaps}}, "", "lost as gaps ×2; lost as tail ×1"},
 		{"no shape beside a shape", []seed{{tail}, {shapeless}}, "", "lost as other ×1; lost as tail ×1"},
-		{"two kinds with one story", []seed{{stale}, {stale, dirty}, {dirty}}, "", "nonlinearizable as unacknowledged without unexpected ×3"},
+		{"two kinds with one story", []seed{{stale}, {stale, dirty}, {dirty}}, "", "nonlinearizable as unacknowledged ×3"},
 		{"one loss in two workloads", []seed{{gaps}, {conflict}}, "", "lost as gaps ×2"},
 		{"two services", []seed{{web}, {worker}}, "", `no-recovery at "my worker" ×1; no-recovery at web ×1`},
 		{"two crashes", []seed{{segfault}, {abort}}, "", "unplanned-crash: SIGABRT in apply ×1; unplanned-crash: SIGSEGV in ack ×1"},
@@ -48,10 +47,8 @@ func TestGroupsBySymptom(t *testing.T) {
 		{"a line with a shape covers no other", []seed{{tail}, {gaps}, {shapeless}}, "lost as gaps", "lost as other ×1; lost as tail ×1; known lost as gaps ×1"},
 		{"a line with a shape lists no other", []seed{{stale, shapeless, tail}}, "stale-read as unacknowledged with lost", "lost as tail ×1; known stale-read as unacknowledged with lost ×1"},
 		{"a line without a shape lists all", []seed{{stale, tail}}, "stale-read with lost", "known stale-read with lost ×1"},
-		{"a line without a shape covers one kind", []seed{{stale, dirty}}, "stale-read", "stale-read with nonlinearizable without unexpected ×1; known stale-read ×1"},
+		{"a line without a shape covers one kind", []seed{{stale, dirty}}, "stale-read", "stale-read with nonlinearizable ×1; known stale-read ×1"},
 		{"a line with a service covers no other", []seed{{web}, {worker}}, "no-recovery at web", `no-recovery at "my worker" ×1; known no-recovery at web ×1`},
-		{"a crash's former name", []seed{{segfault}}, "unplanned-crash: in coro_initN", "known unplanned-crash: in coro_initN ×1"},
-		{"a crash's sentence", []seed{{unlogged}, {abort}}, "unplanned-crash: exit 139", "unplanned-crash: SIGABRT in apply ×1; known unplanned-crash: exit 139 ×1"},
 		{"a sentence covers its kind in the run", []seed{{{Anomaly: "lost", Shape: "gaps", Sentence: "k1 lacks 7"}, tail}}, "lost: k1 lacks", "known lost: k1 lacks ×1"},
 		{"a crash that a line lists", []seed{{gaps, segfault}}, "lost with unplanned-crash", "known lost with unplanned-crash ×1"},
 		{"a crash beside a known find", []seed{{gaps, {Anomaly: "unplanned-crash", Crash: true}}}, "lost", "unplanned-crash ×1; known lost ×1"},

@@ -50,7 +50,7 @@ func (r Result) BugReport(g Group, program string, open func(run string) (*condu
 			continue
 		}
 		anomalies := symptom.In(o.History, o.Result.Anomalies).With(g.Key())
-		if len(anomalies) == 0 && run == g.Run { // the hunt of an earlier revision has told its finds apart by less
+		if len(anomalies) == 0 && run == g.Run { // the stored result may lack the facts of the key
 			anomalies = slices.DeleteFunc(slices.Clone(o.Result.Anomalies), func(a checker.Anomaly) bool { return a.Kind != g.Anomaly })
 		}
 		if len(anomalies) > 0 { // a shrunk run may lack them

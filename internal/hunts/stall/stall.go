@@ -13,7 +13,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/reason"
 )
 
 // The least numbers of attempts that explain no vacuous verdict. With fewer, it may be bad luck.
@@ -83,7 +82,7 @@ func tooFewSuccesses(a checker.Anomaly) bool {
 // sawTooLittle reports whether a single checker in r is vacuous, other than statsPart and recoveryPart.
 func sawTooLittle(r checker.Result) bool {
 	if len(r.Parts) == 0 {
-		return r.Verdict == checker.Vacuous && r.Checker != statsPart && r.Checker != recoveryPart && reason.ShareOf(r.Stats) != recoveryPart
+		return r.Verdict == checker.Vacuous && r.Checker != statsPart && r.Checker != recoveryPart
 	}
 	return slices.ContainsFunc(r.Parts, sawTooLittle)
 }

@@ -112,8 +112,6 @@ const (
 	// "SIGSEGV in txn_limbo_ack", or else its message. It has no addresses and no line numbers, so one defect has one name in all runs.
 	// It is empty if neither the log nor the exit code names a cause.
 	Crash Value[string] = "crash"
-	// FormerCrash is the name that revision 102eb9db gave to the crash, if that is another one. It may be empty too.
-	FormerCrash Value[string] = "former-crash"
 	// Service is the service that crashed, fell silent or does not recover. Replicas have the name that they share, such as
 	// "db" for db1 and db2. The fact is absent if all nodes are replicas of one service.
 	Service Value[string] = "service"

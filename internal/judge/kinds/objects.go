@@ -75,3 +75,9 @@ var leaderElection = []Kind{
 	kind("term-went-back", "a node must not announce a leader for an earlier term than it has announced before, even across restarts").
 		note("This concerns the leader that a node names; `term-regressed` of `raft` concerns the term in which the node itself acts."),
 }
+
+// The checker linearizable reports a value of a register that nobody wrote as Unwritten, and most other violations as Nonlinearizable.
+const (
+	Nonlinearizable = "nonlinearizable"
+	Unwritten       = "unexpected"
+)

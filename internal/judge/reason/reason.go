@@ -53,16 +53,6 @@ const TestedStat = "tested-nodes"
 // TestedWrites is the property that test requests check, as results list it.
 const TestedWrites = "the effects of writes after the recovery"
 
-// ShareOfStat names a statistic of a part that repeats a share of another part's judgement. Its value is the name of that part,
-// which has the anomalies and gives the reasons. Such a part has no effect on the verdict of the whole.
-const ShareOfStat = "share-of"
-
-// ShareOf returns the value of ShareOfStat in the statistics of a part, or "".
-func ShareOf(stats map[string]any) string {
-	whole, _ := stats[ShareOfStat].(string)
-	return whole
-}
-
 // Of returns the reasons of a result with these fields Why and Reasons. If a checker has set only Why,
 // or has changed it, then Why is the only reason.
 func Of(why string, reasons []Reason) []Reason {

@@ -225,20 +225,18 @@ type refusal struct {
 }
 
 // mayBeAnswer reports whether c ended with an error that could be a right answer in a workload that declares
-// none. starved is as for namesOutage.
-func (o Options) mayBeAnswer(c call, starved bool) bool {
-	return c.outcome == histories.Fail && !c.redirected() && !o.namesOutage(c.err, starved)
-}
+// none.
+func (c call) mayBeAnswer() bool { return c.outcome == histories.Fail && !c.redirected() }
 
 // usualRefusals returns the errors with which a healthy system regularly failed requests between its successes,
 // such as "seat taken". In a workload that cannot declare its refusals, these count as right answers.
-func (o Options) usualRefusals(calm []call) map[refusal]bool {
+func usualRefusals(calm []call) map[refusal]bool {
 	servesLater, requests, counts := map[scope]bool{}, map[class]float64{}, map[refusal]float64{}
 	for _, c := range slices.Backward(calm) {
 		requests[c.class]++
 		if c.outcome == histories.OK {
 			servesLater[c.cell()] = true
-		} else if o.mayBeAnswer(c, false) && servesLater[c.cell()] {
+		} else if c.mayBeAnswer() && servesLater[c.cell()] {
 			counts[refusal{c.class, c.err}]++
 		}
 	}

@@ -198,7 +198,7 @@ func (j judge) report(p *Probe, l loss) {
 		j.Undecided(reason.Independent(j.Stats, what+`. Either the system or the client program hangs: make the program give up after the request's "timeout", and answer info`))
 	case most(p.refused):
 		j.Undecided(reason.Independent(j.Stats, what+". The workload declares that error as a right answer, but such requests have succeeded earlier"))
-	case j.Undeclared && most(func(c call) bool { return j.mayBeAnswer(c, l.starved) }):
+	case j.Undeclared && most(call.mayBeAnswer):
 		j.Undecided(reason.Independent(j.Stats, what+". Either the system has not recovered, or that error is a right answer. For a verdict, "+
 			"make the client answer info if the error means that the system cannot serve, and ok with a value if it is a right answer"))
 	default:

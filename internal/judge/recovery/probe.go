@@ -58,7 +58,7 @@ func (a *Account) newProbe(start histories.Time, allowed time.Duration) *Probe {
 	p := &Probe{account: a, window: min(max(a.calls/4, windowMin), windowMax), due: start.Add(allowed), allowed: allowed}
 	calm := slices.DeleteFunc(slices.Clone(a.early), func(c call) bool { return !c.calm })
 	if a.Undeclared {
-		p.usual = a.usualRefusals(calm)
+		p.usual = usualRefusals(calm)
 	}
 	p.start = slices.DeleteFunc(slices.Clone(calm), func(c call) bool { return c.faults > 0 })
 	if a.faults == 0 {

@@ -15,7 +15,6 @@
 // [Rounds] applies the second rule to the rounds of a soak.
 //
 // The text of an error has a meaning only if the client protocol or the workload declares it.
-// The runs of earlier revisions are an exception: see [HasWordedErrors].
 package recovery
 
 import (
@@ -43,8 +42,6 @@ type Options struct {
 	Declares func(f, err string) bool
 	// Undeclared means that the workload may have further such errors, which only its author knows.
 	Undeclared bool
-	// WordedErrors means that the run is old enough for the words of such an error to have a meaning.
-	WordedErrors bool
 	// External means that torture did not start the system. It knows no faults then, and claims no recovery of nodes.
 	External bool
 	// UnderLoad is the time after the last heal within which an application must serve its load. It is 0 for

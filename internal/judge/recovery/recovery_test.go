@@ -424,27 +424,24 @@ func TestBaselineEndsWhenOneNodeBreaks(t *testing.T) {
 	}
 }
 
-// In a workload that declares no refusals, only the outcome of a request tells an outage from a right answer. In the
-// runs of earlier revisions, the words of its error do so too.
+// In a workload that declares no refusals, only the outcome of a request tells an outage from a right answer.
 func TestUndeclaredErrors(t *testing.T) {
 	for _, c := range []struct {
-		err              string
-		before, after    float64 // the shares of requests that end with err
-		want, wantWorded checker.Verdict
+		err           string
+		before, after float64 // the shares of requests that end with err
+		want          checker.Verdict
 	}{
-		{"503 service unavailable", 0, 1, checker.Unknown, checker.Invalid},
-		{"?503 service unavailable", 0, 1, checker.Invalid, checker.Invalid},
-		{"the store is read-only", 0, 0.7, checker.Unknown, checker.Invalid},
-		{"connection refused", 0.1, 1, checker.Valid, checker.Invalid},
-		{"deadlock", 0, 1, checker.Unknown, checker.Invalid},
-		{"sold out", 0, 1, checker.Unknown, checker.Unknown},
+		{"503 service unavailable", 0, 1, checker.Unknown},
+		{"?503 service unavailable", 0, 1, checker.Invalid},
+		{"the store is read-only", 0, 0.7, checker.Unknown},
+		{"connection refused", 0.1, 1, checker.Valid},
+		{"deadlock", 0, 1, checker.Unknown},
+		{"sold out", 0, 1, checker.Unknown},
 	} {
 		run := course{400, failing("", c.before, c.err), healthy, failing("", c.after, c.err)}
-		for worded, want := range map[bool]checker.Verdict{false: c.want, true: c.wantWorded} {
-			r := run.verdict(t, Options{Undeclared: true, WordedErrors: worded}, 1)
-			if r.Verdict != want || want == checker.Unknown && !strings.Contains(r.Why, "make the client answer info") {
-				t.Errorf("%s, with worded errors %v: %v (%s), want %v", c.err, worded, r.Verdict, r.Why, want)
-			}
+		r := run.verdict(t, Options{Undeclared: true}, 1)
+		if r.Verdict != c.want || c.want == checker.Unknown && !strings.Contains(r.Why, "make the client answer info") {
+			t.Errorf("%s: %v (%s), want %v", c.err, r.Verdict, r.Why, c.want)
 		}
 	}
 }

@@ -2,34 +2,19 @@ package symptom
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/judge/fact"
 )
 
-// lastWords matches the line with which a program reports its end.
-var lastWords = regexp.MustCompile(`(?i)\b(panic|fatal|assert(ion)?|abort(ed|ing)?)\b|Exception\b|Error:`)
-
-// message returns the text that a node gave for the anomaly a, or "". For an Exit, that is the line by which earlier
-// revisions named it. Their results and their lines of --known depend on this choice.
+// message returns the text that a node gave for the anomaly a, or "".
 func message(a checker.Anomaly) string {
 	if text, ok := fact.Panic.In(a.Facts); ok {
 		return text
 	}
-	if line, ok := fact.Logged.In(a.Facts); ok {
-		return line.Text
-	}
-	for _, line := range slices.Backward(a.Log) {
-		if inTrace := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t"); !inTrace && lastWords.MatchString(line) {
-			return line
-		}
-	}
-	if len(a.Log) == 0 {
-		return ""
-	}
-	return a.Log[len(a.Log)-1]
+	line, _ := fact.Logged.In(a.Facts)
+	return line.Text
 }
 
 var (

@@ -116,22 +116,6 @@ func (r Run) Of(a checker.Anomaly) Key {
 	return k
 }
 
-// FormerCause returns the causes that earlier revisions gave a, if that is a crash or a fatal log line. Otherwise it returns "".
-// The first line is the node's message, which may be empty. If the crash had another name, that is the second line.
-func (r Run) FormerCause(a checker.Anomaly) string {
-	if !IsFatal(a) {
-		return ""
-	}
-	cause := generalized(message(a))
-	if name, ok := fact.FormerCrash.In(r.crashFacts(a)); ok {
-		cause += "\n" + cmp.Or(name, unnamed)
-	}
-	return cause
-}
-
-// HasMessage reports whether a result of FormerCause has a node's message.
-func HasMessage(formerCause string) bool { return formerCause != "" && formerCause[0] != '\n' }
-
 // crashFacts returns the facts of the crash that a announces, or else those of a.
 func (r Run) crashFacts(a checker.Anomaly) fact.Map {
 	if crash, announced := r.Announced(a); announced {
@@ -140,17 +124,14 @@ func (r Run) crashFacts(a checker.Anomaly) fact.Map {
 	return a.Facts
 }
 
-// With returns the anomalies of r that have the key k. k may be from a result of an earlier revision, which had no services,
-// other names of crashes or none, and a former kind for some anomalies.
+// With returns the anomalies of r that have the key k. A key without a service stands for all services.
 func (r Run) With(k Key) (found []checker.Anomaly) {
 	for _, a := range r.anomalies {
-		former := kinds.Former(a.Kind, a.Facts)
-		if Story(a.Kind, k.Shape) != k.Story && former != k.Story {
+		if Story(a.Kind, k.Shape) != k.Story {
 			continue
 		}
 		own := r.Of(a)
-		sameCause := own.Cause == k.Cause || IsFatal(a) && slices.Contains(strings.Split(r.FormerCause(a), "\n"), k.Cause)
-		if own.Shape == k.Shape && sameCause && (k.Service == "" || own.Service == k.Service) {
+		if own.Shape == k.Shape && own.Cause == k.Cause && (k.Service == "" || own.Service == k.Service) {
 			found = append(found, a)
 		}
 	}

@@ -5,7 +5,7 @@
 // code. The frames of signal handlers, runtimes and standard libraries do not count. Other libraries do,
 // since a log does not tell them from the system under test.
 //
-// Files of known finds contain names, so a rule that changes a name must leave the result of FormerName as it is.
+// Files of known finds contain names, so a rule that changes a name needs a step in the changelog.
 //
 // All functions take the lines of one incarnation of a process, without their ends and without colours.
 package crashlog
@@ -35,7 +35,6 @@ type Report struct {
 	fatal    bool // a logger has printed the trace at a fatal level
 	handled  bool // the frames of the function's stack begin in a handler, so it is the stack of the crash
 
-	former *Report // the report that FormerName reads in place of this one, or unread; nil if they are the same
 }
 
 // form is the kind of passage that a report is.
@@ -95,7 +94,7 @@ func Cause(lines []string, code int) (r Report, ok bool) {
 	if n := len(all) - 1; n >= 0 && all[n].mayAbort() && all[n].to >= end && slices.Contains(failedAborts, signalOfExit(code)) {
 		code = abortExit
 	}
-	return cause(all, lines[:end], code, complaint)
+	return cause(all, lines[:end], code)
 }
 
 // abortExit is the exit code of a process that SIGABRT has ended.
@@ -108,8 +107,8 @@ var failedAborts = []string{"SIGSEGV", "SIGTRAP", "SIGILL"}
 // mayAbort reports whether programs commonly call abort after a report like r.
 func (r Report) mayAbort() bool { return r.form == message || r.what == rustPanic }
 
-// cause returns the report among all that tells why a process ended, or else the result of lastWords. lines is the log before the shutdown.
-func cause(all []Report, lines []string, code int, lastWords func([]string) (Report, bool)) (Report, bool) {
+// cause returns the report among all that tells why a process ended, or else the last complaint. lines is the log before the shutdown.
+func cause(all []Report, lines []string, code int) (Report, bool) {
 	killer := signalOfExit(code)
 	if len(all) > 0 {
 		last := all[len(all)-1]
@@ -126,7 +125,7 @@ func cause(all []Report, lines []string, code int, lastWords func([]string) (Rep
 			return r, true
 		}
 	}
-	if r, ok := lastWords(lines); ok && (killer == "" || killer == "SIGABRT") {
+	if r, ok := complaint(lines); ok && (killer == "" || killer == "SIGABRT") {
 		r.what = cmp.Or(killer, r.what)
 		return r, true
 	}

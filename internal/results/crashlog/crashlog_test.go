@@ -1,7 +1,6 @@
 package crashlog
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,11 +38,7 @@ func TestTranscripts(t *testing.T) {
 				quoted(find, lines[cut:])
 				quoted(find, lines[:cut])
 			}
-			text := quoted(find, lines)
-			if former := FormerName(lines, code); d.Cmd == "cause" && cmp.Or(former, "none") != strings.Split(text, "\n")[0] {
-				text = strings.TrimSuffix(text, "\n") + "\nformerly " + cmp.Or(former, "none") + "\n"
-			}
-			return text
+			return quoted(find, lines)
 		})
 	})
 }
@@ -79,7 +74,6 @@ func FuzzReports(f *testing.F) {
 		quoted(Uncaught, lines)
 		quoted(LastError, lines)
 		namesOfErrors(lines)
-		FormerName(lines, code)
 	})
 }
 

@@ -100,7 +100,6 @@ var innerLevel = regexp.MustCompile(`^(?:[TDINWEC] \| |ERROR: )`)
 func (e entry) report(i int) Report {
 	r := newReport(i, message, nothing, fatalError)
 	if r.detail = e.text; innerLevel.MatchString(e.text) {
-		r.revise()
 		r.detail = innerLevel.ReplaceAllString(e.text, "")
 	}
 	return r
@@ -131,7 +130,7 @@ func runtimeMessage(lines []string, i int) (Report, bool) {
 		return Report{}, false
 	}
 	r := newReport(i, trace, process, fatalError)
-	r.detail, r.former = m[1]+m[2]+m[3], unread
+	r.detail = m[1] + m[2] + m[3]
 	for r.to < len(lines) && runtimeStack.MatchString(lines[r.to]) {
 		r.to++
 	}

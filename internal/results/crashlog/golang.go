@@ -51,9 +51,6 @@ func goPanic(lines []string, i int) (Report, bool) {
 			r.what = m[1]
 		}
 	}
-	if strings.HasSuffix(lines[j], "}:") {
-		r.former = unread
-	}
 	var frames []frame
 	for j++; strings.HasPrefix(lineAt(lines, j+1), "\t") && !strings.HasPrefix(lines[j], "created by "); j += 2 {
 		f := goFrame(lines[j], j)

@@ -50,7 +50,6 @@ func nativeAssertion(lines []string, i int) (Report, bool) {
 		if m := p.FindStringSubmatch(line); m != nil {
 			r.function, r.detail = nativeName(group(p, m, "function")), group(p, m, "detail")
 			if runtimeFunction.MatchString(r.function) { // its callers differ, and a stack may follow
-				r.revise()
 				r.function, r.file = "", strings.TrimSuffix(r.function, "::operator")
 			}
 			return r, true

@@ -43,7 +43,7 @@ func nodeTrace(lines []string, i int) (Report, bool) {
 		return Report{}, false
 	}
 	r := newReport(j, trace, process, fatalError)
-	r.from, r.detail, r.former = i, lines[j], unread // a program may throw any value
+	r.from, r.detail = i, lines[j] // a program may throw any value
 	if m := nodeException.FindStringSubmatch(lines[j]); m != nil {
 		r.what, r.detail = m[1], nodeRejection.ReplaceAllString(m[2], "")
 	}

@@ -58,7 +58,6 @@ func pythonTraceback(lines []string, i int) (Report, bool) {
 	}
 	start, member := pythonMember(lines[after:r.to])
 	if first, ok := pythonTraceback(member, 0); ok {
-		r.revise()
 		r.what, r.detail, r.Message = first.what, first.detail, append(r.Message, after+start+first.Message[0])
 		if first.function != "" {
 			r.function, r.Frames = first.function, []int{after + start + first.Frames[0]}

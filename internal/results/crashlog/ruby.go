@@ -44,7 +44,7 @@ func rubyLink(lines []string, i int) (Report, bool) {
 		return Report{}, false
 	}
 	r := newReport(i, trace, nothing, m[5]+m[6])
-	r.detail, r.former = m[4], unread
+	r.detail = m[4]
 	rest := lines[r.to:min(len(lines), r.to+rubyMessageMax)]
 	if n := slices.IndexFunc(rest, func(line string) bool { return strings.Contains(line, ":in ") }); n >= 0 && rubyFrame.MatchString(rest[n]) {
 		r.to += n

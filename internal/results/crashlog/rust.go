@@ -36,7 +36,6 @@ func rustTrace(lines []string, i int) (Report, bool) {
 	if rustNoMemory.MatchString(lines[i]) {
 		r := newReport(i, trace, process, generalized(lines[i]))
 		r.readRustStack(lines)
-		r.former = unread
 		return r, true
 	}
 	if !strings.Contains(lines[i], "thread '") {
@@ -83,7 +82,6 @@ func (r *Report) readRustStack(lines []string) {
 		}
 	}
 	if r.locate(frames) && rustPrimitive.MatchString(r.function) {
-		r.revise()
 		r.function, r.Frames = "", nil
 		r.locate(slices.DeleteFunc(frames, func(f frame) bool { return rustPrimitive.MatchString(f.function) }))
 	}

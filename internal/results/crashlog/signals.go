@@ -63,7 +63,6 @@ func nativeSignal(lines []string, i int) (Report, bool) {
 	if m := sanitizerMessage.FindStringSubmatch(line); m != nil {
 		r := newReport(i, signal, process, cmp.Or(signalNamed("SIG"+m[1]), m[1]))
 		if r.what == m[1] && !strings.Contains(r.what, "-") {
-			r.revise()
 			r.what = cmp.Or(sanitizerKind(lines[i:min(len(lines), i+sanitizerLinesMax)]), r.what)
 		}
 		return r, true

@@ -76,7 +76,7 @@ func (d *document) items(all []string) {
 	}
 }
 
-// command writes a command line of torture. A run of an earlier revision may have recorded a secret there, which only its position reveals.
+// command writes a command line of torture. A stored run may have a secret there, which only its position reveals.
 func (d *document) command(line string) {
 	d.code("sh", []string{d.secrets.CommandLine(line)}, commandMax)
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/data/targetkind"
 	"github.com/torture-harness/torture/internal/data/upgrade"
@@ -74,7 +73,7 @@ func resolve(ctx context.Context, tr *run.Trial, say func(string)) (system.Syste
 			say(line)
 		}
 	}
-	for _, line := range slices.Concat(upgrade.Warnings(s), realsystem.DiskNotices(tr.Manifest)) {
+	for _, line := range upgrade.Warnings(s) {
 		say(line)
 	}
 	return s, nil
@@ -107,7 +106,7 @@ func (o Options) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run.
 			System: *tr.System, Connect: connect,
 			Requests: tr.Workload.Requests, Workload: m.Workload, Clients: m.Clients, First: tr.First(), Seed: m.Seed,
 			AskAll:    targetkind.Of(m).UserDeclared, // a wrong guess or declaration may have made a node of a helper
-			Writeback: system.Writeback(diskfault.Versioned(m.Writeback, m.DiskVersion)),
+			Writeback: system.Writeback(m.Writeback),
 			SyncTime:  m.SyncTime,
 			Corrupt:   slices.ContainsFunc(m.Nemesis, faultkind.Damages),
 			Clocks:    realsystem.ShiftsClocks(m.Nemesis, tr.Script),

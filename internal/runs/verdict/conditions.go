@@ -34,7 +34,7 @@ func (e *evidence) ofWorkload(a anomaly) bool {
 // anomalies that end after the first such fault.
 func (e *evidence) permitted(a anomaly, _ bool) bool {
 	return len(a.Ops) > 0 && e.ofWorkload(a) && slices.ContainsFunc(e.Permits, func(p targets.Permit) bool {
-		if named := kinds.Listed([]string{p.Anomaly}, a.Kind, a.Facts); !named || len(p.Under) == 0 {
+		if named := p.Anomaly == a.Kind; !named || len(p.Under) == 0 {
 			return named
 		}
 		var under []string

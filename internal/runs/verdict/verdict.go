@@ -57,26 +57,12 @@ type Circumstances struct {
 // a caller that knows how the run ended can add that.
 type Judge struct {
 	Checker checker.Checker
-	// Share repeats a share of the judgement of one of Checker's parts, as reason.ShareOfStat describes. It may be nil.
-	Share checker.Checker
 	Circumstances
 }
 
 // Check implements checker.Checker.
 func (j Judge) Check(ctx context.Context, h histories.History) checker.Result {
-	r := Decide(j.Checker.Check(ctx, h), h, j.Circumstances)
-	if j.Share == nil || j.Ongoing {
-		return r
-	}
-	// The share goes through the rules by itself, so that r gets none of its anomalies and reasons twice.
-	c := j.Circumstances
-	c.Permits = nil // they apply to the workload alone
-	for _, share := range decide(checker.All(r.Checker, j.Share).Check(ctx, h), h, c).r.Parts {
-		if i := slices.IndexFunc(r.Parts, func(part checker.Result) bool { return part.Checker == reason.ShareOf(share.Stats) }); i >= 0 {
-			r.Parts = slices.Insert(slices.Clip(r.Parts), i+1, share)
-		}
-	}
-	return r
+	return Decide(j.Checker.Check(ctx, h), h, j.Circumstances)
 }
 
 // Decide returns the final result for h, given that of its checkers. It does not modify r.

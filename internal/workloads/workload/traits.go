@@ -27,8 +27,8 @@ type Traits struct {
 	ManyClients bool
 	// Consumes means that reading takes the elements away, so a late one can come out when the load resumes.
 	Consumes bool
-	// BuiltinOnly means that a user's workload of the same name lacks these traits. Each new row needs it, since
-	// a user may already have that name. Cost, Files, Consumes and ManyClients hold by the name alone, since their
+	// BuiltinOnly means that a user's workload of the same name lacks these traits. It is for traits that rely on
+	// the built-in generator. Cost, Files, Consumes and ManyClients hold by the name alone, since their
 	// readers have only a manifest.
 	BuiltinOnly bool
 

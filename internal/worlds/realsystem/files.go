@@ -32,7 +32,7 @@ type storedNode struct {
 	Files []storedFile `json:"files,omitempty"`
 }
 
-// A storedFile names the file with its content. Runs of earlier revisions have the content itself.
+// A storedFile names the file with its content, or has the content itself.
 type storedFile struct {
 	system.File
 	Stored string `json:"stored,omitempty"` // path within the run's directory

@@ -173,7 +173,7 @@ func Import(dir store.Dir) (Declaration, error) {
 		return Declaration{}, err
 	}
 	var settings storedSettings
-	if err := dir.Load(settingsName, &settings); err != nil && !errors.Is(err, fs.ErrNotExist) { // an earlier revision writes none
+	if err := dir.Load(settingsName, &settings); err != nil && !errors.Is(err, fs.ErrNotExist) { // the file is optional
 		return Declaration{}, err
 	}
 	loaded := map[string]system.Bytes{}

@@ -21,7 +21,6 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/diskfault"
 	"github.com/torture-harness/torture/internal/data/faultkind"
 	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 	"github.com/torture-harness/torture/internal/worlds/runlog"
@@ -129,14 +128,6 @@ func CheckDisks(s system.System, faults []string, triggers []nemesis.Trigger) er
 			what, strings.Join(dirs, ", "))
 	}
 	return fmt.Errorf("%s needs a data directory, but no node has one. Declare a volume in the compose file, pass --data with --image, or run without %[1]s", what)
-}
-
-// DiskNotices returns what the user must know about the disks before the run m.
-func DiskNotices(m store.Manifest) []string {
-	if m.Writeback == "" || m.DiskVersion >= diskfault.Version {
-		return nil
-	}
-	return []string{"the disks follow the rules of the earlier torture that recorded this run, and ignore sync and syncfs. Those of a new run are closer to ext4"}
 }
 
 // Connect returns the source of clients for s: its client program, or else the client in Go of t.

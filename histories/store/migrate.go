@@ -4,20 +4,70 @@ package store
 // differences. cli/testdata has examples.
 
 import (
-	"bytes"
+	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
 )
 
-// currentManifest returns a manifest of any version with the current names of fields. It
-// renames "time_limit" of version 1 to "time-limit", and "targets" of versions 1 to 3 to
-// "aim".
-func currentManifest(manifest []byte) []byte {
-	manifest = bytes.Replace(manifest, []byte(`"time_limit":`), []byte(`"time-limit":`), 1)
-	return bytes.Replace(manifest, []byte(`"targets":`), []byte(`"aim":`), 1)
+// manifestFields has the top-level fields of a manifest.
+type manifestFields map[string]json.RawMessage
+
+// migrations has, for each version, the step from its manifests to those of the next one.
+var migrations = [ManifestVersion]func(manifestFields){
+	1: func(m manifestFields) { m.rename("time_limit", "time-limit") },
+	2: func(manifestFields) {}, // only the histories differ, see renameRepeats
+	3: func(m manifestFields) { m.rename("targets", "aim") },
+	4: func(m manifestFields) {
+		for _, rule := range []string{"disk-version", "reads-back", "judges-deployment"} {
+			delete(m, rule)
+		}
+		m.renameFlag("idempotency", "store", "replies", map[string]string{"atomic": "atomic", "seed": "memory", "none": "none"})
+		m.renameFlag("retry", "schedule", "backoff", map[string]string{"exponential": "exponential", "seed": "fixed-steps"})
+		var aim string
+		if json.Unmarshal(m["aim"], &aim) == nil {
+			m["aim"] = histories.Encode(aimAtOthers.ReplaceAllString(aim, "${1}!primaries${2}"))
+		}
+	},
+}
+
+// aimAtOthers matches the word by which an aim of version 4 may name the nodes that do not lead.
+var aimAtOthers = regexp.MustCompile(`((?:^|[=;])\s*)others(\s*(?:;|$))`)
+
+// migrated returns the JSON of a manifest with the present names of its fields and flags. The field version keeps
+// its value, since the run's history keeps its format. A manifest that is no object stays as it is, for its reader to refuse.
+func migrated(manifest []byte) []byte {
+	var m manifestFields
+	var head struct{ Version int }
+	if json.Unmarshal(manifest, &m) != nil || json.Unmarshal(manifest, &head) != nil || m == nil || head.Version >= ManifestVersion {
+		return manifest
+	}
+	for _, migrate := range migrations[max(head.Version, 1):] {
+		migrate(m)
+	}
+	return histories.Encode(m)
+}
+
+func (m manifestFields) rename(from, to string) {
+	if value, found := m[from]; found {
+		m[to] = value
+		delete(m, from)
+	}
+}
+
+// renameFlag converts a flag of a built-in target. values has the new name of each of its values.
+func (m manifestFields) renameFlag(target, from, to string, values map[string]string) {
+	var flags map[string]string
+	if string(m["target"]) != strconv.Quote(target) || json.Unmarshal(m["flags"], &flags) != nil || values[flags[from]] == "" {
+		return
+	}
+	flags[to] = values[flags[from]]
+	delete(flags, from)
+	m["flags"] = histories.Encode(flags)
 }
 
 // oldResultState returns the state of a run whose result.json lacks the field state. Such

@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"cmp"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"net/http"
@@ -22,23 +20,19 @@ import (
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
-var releasedProgram = flag.String("released", "", "path of a released torture, which then runs the scripts of TestReleasedCommands")
-
-// TestReleasedCommands executes a script for each released revision, with command lines that
-// worked then. Beside the commands of TestScripts, these scripts have one more:
+// TestDocumentedCommands executes a script with the command lines of the documents. Beside the commands of
+// TestScripts, that script has one more:
 //
 //	fields FILE    requires that the JSON on stdout has each field in FILE, such as manifest.seed
 //
 // $TESTDATA is the folder testdata. $ADDRESS is a port on loopback that accepts connections, for --at.
 //
-// A failure shows the fields that are there. To verify a new script, run it with its own revision:
-//
-//	go test ./cli -run TestReleasedCommands/REVISION -released /path/to/torture
-func TestReleasedCommands(t *testing.T) {
-	short.Skip(t, "the command lines of released revisions")
+// A failure shows the fields that are there.
+func TestDocumentedCommands(t *testing.T) {
+	short.Skip(t, "the documented command lines")
 	t.Parallel()
-	params := scriptParams(t, cmp.Or(*releasedProgram, clitest.Self(t)))
-	params.Dir = filepath.Join("testdata", "released")
+	params := scriptParams(t, clitest.Self(t))
+	params.Dir = filepath.Join("testdata", "documented")
 	params.Cmds["fields"] = fields
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {
@@ -88,8 +82,8 @@ func addFields(paths map[string]bool, prefix string, value any) {
 }
 
 // TestReleasedFlags compares the commands and their flags with a checked-in list, which has a
-// line for each command. A flag in the list may be hidden or renamed, but must still be
-// accepted. -rewrite adds to the list, and never removes from it.
+// line for each command. A flag in the list must still be accepted.
+// -rewrite adds to the list, and never removes from it.
 func TestReleasedFlags(t *testing.T) {
 	path := filepath.Join("testdata", "flags.txt")
 	root := newRootCommand(testApp([]string{"help"}))
@@ -105,7 +99,7 @@ func TestReleasedFlags(t *testing.T) {
 		}
 		for _, name := range flags {
 			if cmd.Flag(name) == nil {
-				t.Errorf("%s has lost --%s: keep it as Former in the table of package spec, or with renamed", command, name)
+				t.Errorf("%s has lost --%s: keep it, or give CHANGELOG.md the step and delete it from %s", command, name, path)
 			}
 		}
 	}
@@ -137,6 +131,6 @@ func TestReleasedFlags(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if len(added) > 0 {
-		t.Errorf("these are new, and will have to stay for ever:\n%s\nAdd them to %s: go test ./cli -run TestReleasedFlags -rewrite", strings.Join(added, "\n"), path)
+		t.Errorf("these are new:\n%s\nAdd them to %s: go test ./cli -run TestReleasedFlags -rewrite", strings.Join(added, "\n"), path)
 	}
 }
