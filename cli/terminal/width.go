@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 
+	"golang.org/x/term"
+
 	"github.com/torture-harness/torture/internal/base/layout"
 )
 
@@ -30,4 +32,10 @@ func fit(line string, width int) string {
 	room = width - 2 // beside the ellipsis
 	end := strings.IndexFunc(line, func(r rune) bool { room -= layout.Columns(r); return room < 0 })
 	return line[:max(end, 0)] + "…"
+}
+
+// widthOf returns the present number of columns of the terminal fd, or 0 if that is unknown.
+func widthOf(fd uintptr) int {
+	columns, _, _ := term.GetSize(int(fd))
+	return columns
 }

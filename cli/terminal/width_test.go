@@ -18,6 +18,7 @@ func TestFit(t *testing.T) {
 		{"分区分区", 8, "分区分…"},
 		{"分区分区", 7, "分区…"},
 		{"e\u0301e\u0301e\u0301", 4, "e\u0301e\u0301e\u0301"},
+		{"✅✅✅", 6, "✅✅…"},
 		{"", 5, ""},
 	} {
 		if got := fit(test.line, test.width); got != test.want {

@@ -37,7 +37,7 @@ w(7,22,2,5)`
 	z.Close()
 	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	for form, content := range map[string]string{
-		"plain": text, "gzip": packed.String(), "UTF-16": wide, "CR": strings.ReplaceAll(text, "\n", "\r"),
+		"plain": text, "gzip": packed.String(), "UTF-16": wide,
 		"Windows": byteOrderMark + "\r\n" + strings.ReplaceAll(text, "\n", "\r\n") + "\r\n",
 	} {
 		h, info, err := Read(strings.NewReader(content), "history.edn", histories.ReadOptions{})

@@ -79,7 +79,7 @@ func Read(r io.Reader, name string, o histories.ReadOptions) (histories.History,
 //   - JSON Lines, JSON objects over several lines, and a JSON array of ops
 //   - EDN as written by Jepsen, Knossos and elle-cli
 //   - the text of PolySI and Plume, whose transactions become completions without invocations
-//   - UTF-8 and UTF-16, and compression by zstd, gzip and bzip2
+//   - UTF-8, UTF-16 with a byte order mark, and compression by zstd, gzip and bzip2
 //
 // name is the file's name for error messages. Its suffix, such as .edn.gz, matters only if
 // the content could be either JSON or EDN. See histories.Reader for how ops are interpreted.

@@ -13,12 +13,13 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/torture-harness/torture/histories/internal/plume"
 )
 
-// unpack returns the text of a file as UTF-8. It unpacks compressed files, converts
-// UTF-16 and CR line ends, and drops a byte order mark. If the file is of a known kind that is not
+// unpack returns the text of a file as UTF-8. It unpacks compressed files, and follows a
+// byte order mark. If the file is of a known kind that is not
 // supported, such as zip, the error names the kind. name is the file's name for error
 // messages, and l.Ratio limits the unpacked size. The caller must call done after
 // reading.
@@ -41,6 +42,7 @@ func unpack(r io.Reader, name string, l Limits) (in *bufio.Reader, compressed bo
 		in, compressed = bufio.NewReaderSize(bounded, textBuffer), true
 		break
 	}
+	in = bufio.NewReaderSize(transform.NewReader(in, unicode.BOMOverride(transform.Nop)), textBuffer)
 	head, _ = in.Peek(4 << 10)
 	if what := unsupported(name, head); what != "" {
 		done()
@@ -49,20 +51,10 @@ func unpack(r io.Reader, name string, l Limits) (in *bufio.Reader, compressed bo
 		}
 		return in, compressed, func() {}, fmt.Errorf("read %s: it is %s", name, what)
 	}
-	if order, is := isUTF16(head); is {
-		text := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in)
-		return withLineFeeds(bufio.NewReaderSize(text, textBuffer)), compressed, done, nil
-	}
-	if bytes.HasPrefix(head, []byte(byteOrderMark)) {
-		_, _ = in.Discard(len(byteOrderMark))
-	}
-	return withLineFeeds(in), compressed, done, nil
+	return in, compressed, done, nil
 }
 
-const (
-	textBuffer    = 64 << 10
-	byteOrderMark = "\ufeff"
-)
+const textBuffer = 64 << 10
 
 // compressions are the supported compressions, with the bytes at the beginning of their
 // files. WriteFile supports zstd and gzip only.
@@ -88,22 +80,6 @@ func plainName(name string) string {
 		}
 	}
 	return name
-}
-
-// isUTF16 reports whether head begins a text in UTF-16, and returns its byte order. The signs
-// are a byte order mark, or a NUL in every second byte.
-func isUTF16(head []byte) (order unicode.Endianness, is bool) {
-	switch {
-	case bytes.HasPrefix(head, []byte("\xff\xfe")):
-		return unicode.LittleEndian, true
-	case bytes.HasPrefix(head, []byte("\xfe\xff")):
-		return unicode.BigEndian, true
-	case len(head) < 4:
-		return unicode.LittleEndian, false
-	case head[0] == 0 && head[1] != 0 && head[2] == 0 && head[3] != 0:
-		return unicode.BigEndian, true
-	}
-	return unicode.LittleEndian, head[0] != 0 && head[1] == 0 && head[2] != 0 && head[3] == 0
 }
 
 // formatOf returns the format of a file: jsonl, edn or text. If the first bytes fit both JSON

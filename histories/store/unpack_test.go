@@ -42,6 +42,8 @@ func zstandard(t *testing.T, text string) string {
 // oneBzip2 is oneJSON, compressed by bzip2, in hexadecimal digits.
 const oneBzip2 = "425a6839314159265359f75261d3000013d9800010100440102f29dd2a20002220d00d0c87a851a32068d3234162bb4ea1f04b5ce0eaaa6db8b429b1f848a8b88f808fc5dc914e14243dd49874c0"
 
+const byteOrderMark = "\ufeff"
+
 // utf16Of converts an ASCII text to UTF-16.
 func utf16Of(text string, big bool) string {
 	var b []byte
@@ -79,8 +81,6 @@ func TestUnpack(t *testing.T) {
 		{"h", string(bz), true},
 		{"h.jsonl", "\xff\xfe" + utf16Of(oneJSON, false), false},
 		{"h.edn", "\xfe\xff" + utf16Of(oneEDN, true), false},
-		{"h.jsonl", utf16Of(oneJSON, true), false},
-		{"h", utf16Of(oneEDN, false), false},
 		{"h.edn.gz", gzipped(t, "\xff\xfe"+utf16Of(oneEDN, false)), true},
 		// The content has precedence over the name.
 		{"h.jsonl", oneEDN, false},
@@ -114,6 +114,9 @@ func TestUnsupported(t *testing.T) {
 		{"dbcop", "{" + strings.Repeat("\x00\x00\x00\x00\x00\x00\x00\x03", 6), "a binary history of dbcop"},
 		{"CSV", byteOrderMark + "process,type,f\r\n0,invoke,read\r\n", "a table, as in CSV"},
 		{"CSV with tabs", "client\top\tstart\n0\tget\t17\n", "a table, as in CSV"},
+		{"UTF-16 without a mark", utf16Of(oneEDN, false), "save it as UTF-8"},
+		{"the same, big-endian", utf16Of(oneJSON, true), "save it as UTF-8"},
+		{"CR", "; a comment\r" + oneEDN, "with LF or CRLF"},
 		{"HTML", "<!DOCTYPE html>\n", "an HTML page"},
 		{"Git LFS", "version https://git-lfs.github.com/spec/v1\n", "git lfs pull"},
 		{"tar with gzip", gzipped(t, strings.Repeat("a", 257)+"ustar\x00"), "a tar archive"},

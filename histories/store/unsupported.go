@@ -52,6 +52,9 @@ var texts = []struct {
 // vectorOp matches a first op such as [0 :invoke :read nil], which may be within a list of ops.
 var vectorOp = regexp.MustCompile(`^[\[(]?\s*\[(\d+|:nemesis),?\s+:(invoke|ok|fail|info)\b`)
 
+// notPlainText matches the beginning of a text with a NUL beside each character, or whose first line ends in a carriage return alone.
+var notPlainText = regexp.MustCompile(`^\x00?[\t-~]\x00[\t-~]\x00|^[^\n\x00]*\r[^\r\n\x00]`)
+
 // unsupported recognises files that are not histories, by their name and their first bytes. It
 // returns the kind of file and advice for the user, or "".
 func unsupported(name string, head []byte) string {
@@ -66,11 +69,14 @@ func unsupported(name string, head []byte) string {
 	if isDbcop(head) {
 		return "a binary history of dbcop" + notRead + rewriteTxns
 	}
-	text := bytes.TrimLeft(bytes.TrimPrefix(head, []byte(byteOrderMark)), " \t\r\n")
+	text := bytes.TrimLeft(head, " \t\r\n")
 	if vectorOp.Match(text) {
 		return "a history of early Knossos, with a vector for each op" + notRead + "Write each op as a map such as " + ednOp
 	}
-	if _, wide := isUTF16(head); wide || mayBeHistory(text) || plume.Begins(text) {
+	if notPlainText.Match(head) {
+		return "not plain text: save it as UTF-8, with LF or CRLF at the ends of lines"
+	}
+	if mayBeHistory(text) || plume.Begins(text) {
 		return ""
 	}
 	switch {

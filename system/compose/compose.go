@@ -93,7 +93,7 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 		return Project{}, err
 	}
 	if err := r.openAll(o.Files); err != nil {
-		return Project{}, errors.Join(err, r.falseSpaces)
+		return Project{}, err
 	}
 	p := Project{inputs: o}
 	var ofFlags error
@@ -118,9 +118,6 @@ func (o loadInputs) load(ctx context.Context, values map[string]string) (Project
 	var errs []error
 	for _, text := range texts(r.mistakes) {
 		errs = append(errs, errors.New(text))
-	}
-	if len(errs) > 0 {
-		errs = append(errs, r.falseSpaces)
 	}
 	if err := cmp.Or(ctx.Err(), r.excess); err != nil {
 		return Project{}, err
@@ -193,7 +190,6 @@ type reader struct {
 	excess error  // the first limit that the files exceed
 
 	mistakes, notes []remark
-	falseSpaces     error // see noteFalseSpace
 }
 
 // remark is a message about a line.

@@ -50,13 +50,7 @@ services:
 		})
 	}
 	enter(t, "services:\n\ta: {image: i}\n", nil)
-	expect(t, "compose.yaml:2: YAML takes no tab")
-	enter(t, "\tservices:\n  a: {image: i}\n", nil)
-	expect(t, "compose.yaml:1: YAML takes no tab")
-	for _, line := range []string{"\u00a0\u00a0\u00a0\u00a0image: i", "    image:\u00a0i", "    image\u202f: i", "    \timage: i"} {
-		enter(t, "services: # a\u00a0comment\n  a:\n"+line+"\n", nil)
-		expect(t, "compose.yaml:3: YAML takes no tab or no-break space")
-	}
+	expect(t, "compose.yaml:2: invalid YAML")
 	enter(t, "services:\n  a:\n    image: i\n    user: a:\u00a0b\n    expose: [80]\n", nil)
 	expect(t, `"user":"a:`)
 	enter(t, archive, strings.NewReplacer("ü", "\xfc").Replace)

@@ -9,9 +9,10 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+	"mvdan.cc/sh/v3/syntax"
 )
 
-// A script is a rough reading of a service's command, without a full parser of the shell. It serves only for guesses.
+// A script is a rough reading of a service's command. It serves only for guesses.
 type script struct {
 	programs []string // base names of the programs that it starts, except for those in glue
 	last     []string // the words of the last command that starts one of them
@@ -23,9 +24,9 @@ type script struct {
 const (
 	shells = "sh bash ash dash zsh"
 	// prefixes are followed by another command.
-	prefixes = "if then elif else while until do ! { exec env time sudo eval"
+	prefixes = "exec env time sudo eval"
 	// glue only prints, waits or controls the flow of a script.
-	glue = "echo printf sleep true false : exit set export cd test [ [[ fi done } break continue wait tail yes read trap local date"
+	glue = "echo printf sleep true false : exit set cd test [ break continue wait tail yes read trap date"
 	// tools are programs that end by themselves.
 	tools = `curl wget nc ping getent nslookup dig cat cp mv rm mkdir touch chown chmod ln sed awk grep cut tr head tee seq jq openssl keytool apk apt-get
 		redis-cli valkey-cli keydb-cli redis-trib redis-trib.rb mongo mongosh mongoimport mongorestore psql pg_isready mysql mariadb mysqlsh mysqladmin
@@ -40,10 +41,6 @@ var subcommands = []string{
 }
 
 var (
-	// data matches the parts of a script that are no commands: a comment, a here-document, a quotation, a
-	// redirection of a descriptor, and an escaped line break.
-	data       = regexp.MustCompile(`(?s)(?:^|\s)#[^\n]*|<<-?\s*['"]?[A-Z]\w*['"]?.*?(?:\n\s*[A-Z]\w*\s*(?:\n|$)|$)|'[^']*'|"(?:\\.|[^"\\])*"|[<>]&\d?|&>|\\\n`)
-	operators  = regexp.MustCompile("[;&|\n()`]+")
 	shellFlag  = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
 	subcommand = regexp.MustCompile(`^[a-z][a-z:_-]*$`)
 	idles      = regexp.MustCompile(`\btail -[fF]|\bsleep (?:inf|\d{4,}|\d+[hd])`)
@@ -80,12 +77,40 @@ func (r *reader) readScript(of *service) (s script) {
 	return s
 }
 
-// split returns the words of each simple command in the source of a shell script.
+// split returns the words of each simple command in the source of a shell script, or nil if that has a syntax error.
+// It leaves out the commands within quotations and here-documents.
 func split(source string) (commands [][]string) {
-	for _, command := range operators.Split(data.ReplaceAllStringFunc(source, blank), -1) {
-		commands = append(commands, strings.Fields(command))
+	file, err := syntax.NewParser().Parse(strings.NewReader(source), "")
+	if err != nil {
+		return nil
 	}
+	syntax.Walk(file, func(node syntax.Node) bool {
+		switch node := node.(type) {
+		case *syntax.DblQuoted, *syntax.Redirect:
+			return false
+		case *syntax.CallExpr:
+			var words []string
+			for _, word := range node.Args {
+				words = append(words, wordIn(source, word))
+			}
+			commands = append(commands, words)
+		}
+		return true
+	})
 	return commands
+}
+
+// wordIn returns the text of a word of source, with a stand-in for each quotation, which may be the name of a program.
+func wordIn(source string, word *syntax.Word) (text string) {
+	for _, part := range word.Parts {
+		switch part.(type) {
+		case *syntax.SglQuoted, *syntax.DblQuoted:
+			text += "quotation"
+		default:
+			text += source[part.Pos().Offset():part.End().Offset()]
+		}
+	}
+	return text
 }
 
 // mountedScript returns the source of the small shell script that a command starts, if s binds it from
@@ -114,27 +139,12 @@ func (r *reader) mountedScript(s *service, command []string) string {
 	return ""
 }
 
-// blank returns a stand-in for a match of data. A quotation may be the name of a program.
-func blank(match string) string {
-	switch match[0] {
-	case '"', '\'':
-		return "quotation"
-	case '<':
-		return "\n"
-	case '\n':
-		return match[:1]
-	}
-	return " "
-}
-
 // program returns the base name of the program that a simple command starts, or "". A program
 // that is both a server and a tool has the subcommand in its name if it runs as a tool.
 func program(command []string) string {
 	for i, word := range command {
 		name := path.Base(word)
 		switch isAssignment := strings.Contains(word, "=") && word[0] != '-'; {
-		case word == "for":
-			return ""
 		case isAssignment || listedIn(prefixes, word):
 		case i+1 < len(command) && slices.Contains(subcommands, name+" "+command[i+1]):
 			return name + " " + command[i+1]

@@ -123,7 +123,6 @@ func (r *reader) open(path string) (*entry, error) {
 	if r.checkMarks(path, text); r.excess != nil {
 		return nil, r.excess
 	}
-	r.noteFalseSpace(path, text)
 	var doc, second yaml.Node
 	d := yaml.NewDecoder(strings.NewReader(text))
 	for _, n := range []*yaml.Node{&doc, &second} {

@@ -225,18 +225,19 @@ func readKnown(name string, r io.Reader) (Known, error) {
 	lines.Buffer(nil, lineMax)
 	n := 0
 	for lines.Scan() {
-		for line := range strings.SplitSeq(lines.Text(), "\r") { // old Macs end a line with it
-			n++
-			line = strings.TrimSpace(string(ansi.Strip([]byte(line)))) // it may be copied from a terminal
-			if line == "" || line[0] == '#' {
-				continue
-			}
-			e, err := parseEntry(line)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("%s:%d: %w", name, n, err))
-			}
-			known = append(known, e)
+		n++
+		line := strings.TrimSpace(string(ansi.Strip(lines.Bytes()))) // it may be copied from a terminal
+		if !utf8.ValidString(line) && !strings.HasPrefix(line, "#") || strings.ContainsAny(line, "\x00\r") {
+			return known, fmt.Errorf("%s:%d: this is not text: save the file as UTF-8, with LF or CRLF at the ends of lines", name, n)
 		}
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		e, err := parseEntry(line)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s:%d: %w", name, n, err))
+		}
+		known = append(known, e)
 	}
 	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
 		errs = append(errs, fmt.Errorf("%s:%d: the line is longer than %d KiB: put each find on a line of its own, and shorten its text", name, n+1, lineMax>>10))
@@ -251,9 +252,6 @@ var prepositions = []string{"as", "at", "under", "without"}
 
 func parseEntry(line string) (e Entry, err error) {
 	const form = "want ANOMALY [as SHAPE] [at SERVICE] [under KIND,KIND…] [with ANOMALY,ANOMALY…][: TEXT], or a comment on a line of its own"
-	if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
-		return e, errors.New("this is not text: save the file as UTF-8")
-	}
 	rest := line + " "
 	if quoted, err := strconv.QuotedPrefix(rest); err == nil {
 		e.Anomaly, _ = strconv.Unquote(quoted)

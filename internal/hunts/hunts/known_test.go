@@ -27,12 +27,18 @@ func TestKnownAsPeopleSaveIt(t *testing.T) {
 	}
 	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	for _, saved := range []string{
-		text, strings.TrimSpace(text), "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), wide,
+		text, strings.TrimSpace(text), "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), wide,
 		strings.NewReplacer(",", " , ", "\n", " \n\t", " under", "\tunder").Replace(text),
 		"\x1b[1m" + strings.ReplaceAll(text, "\n", "\x1b[0m\n\x1b[1;31m"),
 	} {
 		if got := knownOf(t, saved); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q gives %q", saved, got)
+		}
+	}
+	for saved, remedy := range map[string]string{strings.ReplaceAll(text, "\n", "\r"): "with LF", "lost with stale under kill": "want ANOMALY"} {
+		_, err := readKnown("known.txt", strings.NewReader(saved))
+		if err == nil || !strings.Contains(err.Error(), remedy) {
+			t.Errorf("%q gives the error %v", saved, err)
 		}
 	}
 	for _, e := range want {

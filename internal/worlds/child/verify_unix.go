@@ -13,20 +13,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mattn/go-shellwords"
+	"mvdan.cc/sh/v3/expand"
+	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/torture-harness/torture/system"
 )
 
-var (
-	// literals matches leading words in which the shell expands nothing.
-	literals = regexp.MustCompile(`^[ \t]*(?:(?:[\pL\pN_./:=,+@%-]|'[^']*'|"[^"$\x60\\]*")+(?:[ \t]+|$))*`)
-	quoted   = regexp.MustCompile(`\\.|'[^']*'|"(?:[^"\\]|\\.)*"`)
-	// survivable matches the operators after which a command may succeed although its first program has failed.
-	survivable = regexp.MustCompile(`[;\n(]|\|\||[^&<>]&(?:[^&]|$)`)
-	// interpreter matches the words of a command before the path of a script.
-	interpreter = regexp.MustCompile(`^(?:\S*/)?(?:python[\d.]*(?: -[uBO]+)*|(?:ba|da|z)?sh(?: -[eux]+)*|node|ruby|perl|php|lua|java -jar|(?:awk|jq)(?: -[a-z]+)* -f|go run)$`)
-)
+// interpreter matches the words of a command before the path of a script.
+var interpreter = regexp.MustCompile(`^(?:\S*/)?(?:python[\d.]*(?: -[uBO]+)*|(?:ba|da|z)?sh(?: -[eux]+)*|node|ruby|perl|php|lua|java -jar|(?:awk|jq)(?: -[a-z]+)* -f|go run)$`)
 
 // Verify returns an error if the command of program has a syntax error, or begins with a program or a
 // script that is missing. It executes no part of the command. In doubt it returns nil, such as for a program
@@ -37,24 +31,70 @@ func Verify(program system.Program) error {
 			return errors.New(excerpt(bytes.TrimSpace(said)))
 		}
 	}
-	rest := strings.TrimSpace(program.Command)
-	if survivable.MatchString(quoted.ReplaceAllString(rest, "_")) {
+	script, err := syntax.NewParser().Parse(strings.NewReader(program.Command), "")
+	if err != nil || len(script.Stmts) != 1 {
 		return nil
 	}
 	dir, err := filepath.Abs(program.Dir)
-	for more := true; more && err == nil; {
-		literal := literals.FindString(rest)
-		words, _ := shellwords.Parse(literal) // its quotes are balanced
-		operator := "|"
-		if len(words) == 2 && words[0] == "cd" && os.Getenv("CDPATH") == "" {
-			dir, operator = filepath.Clean(within(dir, words[1])), "&&"
-			_, err = os.Stat(dir)
-		} else {
-			err = verifySimple(dir, words)
-		}
-		rest, more = strings.CutPrefix(rest[len(literal):], operator)
+	if err != nil {
+		return err
 	}
+	_, err = verifyStatement(dir, script.Stmts[0])
 	return err
+}
+
+// verifyStatement is Verify for a statement that runs in dir. If s does nothing but change the directory, next is the new one.
+func verifyStatement(dir string, s *syntax.Stmt) (next string, err error) {
+	if s.Negated || s.Background {
+		return "", nil
+	}
+	switch cmd := s.Cmd.(type) {
+	case *syntax.CallExpr:
+		if slices.ContainsFunc(cmd.Assigns, func(a *syntax.Assign) bool { return a.Name.Value == "PATH" }) {
+			return "", nil
+		}
+		words := literalWords(cmd.Args)
+		if len(words) != 2 || words[0] != "cd" || os.Getenv("CDPATH") != "" {
+			return "", verifySimple(dir, words)
+		}
+		next = filepath.Clean(within(dir, words[1]))
+		_, err = os.Stat(next)
+		return next, err
+	case *syntax.BinaryCmd:
+		if cmd.Op == syntax.OrStmt {
+			return "", nil
+		}
+		next, err = verifyStatement(dir, cmd.X)
+		if cmd.Op != syntax.AndStmt { // all commands of a pipeline start at once
+			next = dir
+		}
+		if err == nil && next != "" {
+			return verifyStatement(next, cmd.Y)
+		}
+	}
+	return "", err
+}
+
+// literalWords returns the values of the leading words in which the shell expands nothing.
+func literalWords(words []*syntax.Word) []string {
+	end := slices.IndexFunc(words, func(w *syntax.Word) bool { return slices.ContainsFunc(w.Parts, expands) })
+	if end >= 0 {
+		words = words[:end]
+	}
+	values, _ := expand.Fields(nil, words...) // only an expansion can fail
+	return values
+}
+
+func expands(part syntax.WordPart) bool {
+	switch part := part.(type) {
+	case *syntax.Lit:
+		return strings.ContainsAny(part.Value, "*?[{~")
+	case *syntax.SglQuoted:
+		return part.Dollar
+	case *syntax.DblQuoted:
+		return slices.ContainsFunc(part.Parts, expands)
+	}
+	return true
 }
 
 // verifySimple is Verify for the leading words of a simple command that runs in dir.

@@ -17,11 +17,12 @@ func TestVerify(t *testing.T) {
 	works := []string{
 		`./judge nosuch`, `sh plain`, `sh -e "my dir/inner"`, `A='b c' ./judge`, `exec ./judge`, `env -i ./judge`, `sh -c ./judge`, `. ./plain`,
 		`cd 'my dir' && ./inner`, `cat | ./judge 2>&1`, `./nosuch || ./judge`, `nosuch; ./judge`, "nosuch\n./judge", `nosuch & ./judge`,
-		`cp judge built && ./built`, `PATH=. judge`, `./jud*`, `./jud${X}ge`, `"$PWD/judge"`, `(./judge)`, `sh <plain`, `sh my\ dir/inner`,
+		`cp judge built && ./built`, `PATH=. judge`, `./jud*`, `./jud${X}ge`, `"$PWD/judge"`, `(./judge)`, `sh <plain`, `! ./nosuch`, `sh my\ dir/inner`,
 	}
 	fails := []string{
 		`./nosuch`, `no-such-judge --strict`, `./plain`, `judge`, `sh nosuch.sh`, `sh -e nosuch.sh 'a;b'`, `A=b exec ./nosuch "$A"`,
 		`cd nowhere && ./judge`, `cd 'my dir' && ./judge`, `cat | ./nosuch 2>&1`, `./judge 'open`, `timeout 5 ./nosuch`, `python3 -u nosuch.py`,
+		`./no\ such`, `cat </dev/null | ./nosuch "$(echo)"`,
 	}
 	for i, command := range append(works, fails...) {
 		dir, script := t.TempDir(), []byte("#!/bin/sh\n: >executed\n")
