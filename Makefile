@@ -10,10 +10,10 @@ test test-simulations lint selftest-simulated: export GOGC = 400
 TEST = test -vet=off
 CONTAINER_TEST = TORTURE_DOCKER=1 go $(TEST) -count=1 -timeout 20m
 # SKIP_DOCKER_PACKAGES=yes leaves out the packages that containers-docker tests as a whole.
-DOCKER_PACKAGES = ./docker ./docker/images
+DOCKER_PACKAGES = ./docker ./docker/internal/images
 # The long tests of these packages compute for minutes, and a busy machine only delays them.
 # SKIP_SIMULATIONS=yes leaves them to test-simulations.
-SIMULATIONS = ./systems/all ./run/explore ./targets/all ./nemesis
+SIMULATIONS = ./internal/blackbox/shipped/all ./internal/run/explore ./targets/all ./nemesis
 SKIPPED = $(strip $(if $(filter yes,$(SKIP_DOCKER_PACKAGES)),$(DOCKER_PACKAGES)) $(if $(filter yes,$(SKIP_SIMULATIONS)),$(SIMULATIONS)))
 PACKAGES = $(if $(SKIPPED),$(filter-out $(shell go list $(SKIPPED)),$(shell go list ./...)),./...)
 # The whole runs in containers that .ci/run performs: a built-in target, each family of faults, and a find.
@@ -71,7 +71,7 @@ lint-python:
 # Debian's eslint finds its modules by NODE_PATH if node is not Debian's own.
 lint-page:
 	$(or $(wildcard /usr/bin/tsc),tsc) --project report/ui
-	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix --config report/ui/.eslintrc.json report/ui internal/results/tracker
+	NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs eslint --format unix --config report/ui/.eslintrc.json report/ui internal/report/tracker
 
 selftest: selftest-simulated selftest-explored ## find every planted bug but the rare ones, by simulating and by exploring; WORKERS=1 leaves processors free
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/runs/external"
+	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/explore"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run/explore"
 	"github.com/torture-harness/torture/targets"
 )
 

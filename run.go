@@ -16,10 +16,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/proc"
+	"github.com/torture-harness/torture/internal/blackbox/testclient"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/results/trust"
-	"github.com/torture-harness/torture/internal/worlds/testclient"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/reason"
 )
 
 // Permit returns a checker that moves the anomalies of c for which allowed returns true

@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/explain"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/reason"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 

@@ -2,7 +2,7 @@ package checker
 
 import (
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // Ending describes the end of a history. Guarantees such as convergence can be judged

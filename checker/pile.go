@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/checker/internal/explain"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // pileOpsMax limits the ops of the unlisted anomalies that a pile keeps, and with that its memory.

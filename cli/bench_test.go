@@ -27,7 +27,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/targets/all"
 )
 

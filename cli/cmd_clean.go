@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 )
@@ -138,7 +137,7 @@ func (con console) printLeftovers(ctx context.Context) error {
 	return nil
 }
 
-func namesWithSizes(built []images.Built) (lines []string) {
+func namesWithSizes(built []docker.BuiltImage) (lines []string) {
 	for _, b := range built {
 		lines = append(lines, fmt.Sprintf("%s (%s)", b.Name, plural.Bytes(b.Bytes)))
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/results/filecheck"
-	"github.com/torture-harness/torture/internal/runs/verdict"
+	"github.com/torture-harness/torture/internal/run/verdict"
 	"github.com/torture-harness/torture/report"
 )
 

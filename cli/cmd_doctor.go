@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/docker"
+	"github.com/torture-harness/torture/internal/sim"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/sim"
 )
 
 func newDoctorCommand(a *app) *cobra.Command {

@@ -15,11 +15,11 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/internal/base/resources"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run/explore"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/explore"
 	"github.com/torture-harness/torture/targets"
 )
 

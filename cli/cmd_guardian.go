@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/torture-harness/torture/internal/runs/external"
+	"github.com/torture-harness/torture/internal/run/external"
 )
 
 func newGuardianCommand() *cobra.Command {

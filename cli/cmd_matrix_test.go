@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/run/compare"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/run/compare"
 )
 
 // An interrupted matrix prints what it has, and counts the missing cells.

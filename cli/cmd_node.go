@@ -13,16 +13,15 @@ import (
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/agent"
-	"github.com/torture-harness/torture/host"
-	"github.com/torture-harness/torture/internal/worlds/relay"
+	"github.com/torture-harness/torture/docker"
+	"github.com/torture-harness/torture/internal/blackbox/relay"
 	"github.com/torture-harness/torture/node"
 )
 
 // newNodeCommand returns the command that runs one node in its container.
 func newNodeCommand(a *app) *cobra.Command {
 	var target, id, peers, options string
-	cfg := host.Config{}
+	cfg := docker.NodeConfig{}
 	cmd := &cobra.Command{
 		Use:    "node",
 		Short:  "Run one node (inside its container)",
@@ -70,11 +69,11 @@ func newNodeCommand(a *app) *cobra.Command {
 			cfg.Log = log
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
-			err = host.Run(ctx, cfg)
+			err = docker.ServeNode(ctx, cfg)
 			if err != nil {
 				log.Error("the node ends", zap.Error(err))
 			}
-			os.Exit(host.ExitCode(err)) // tells the world how the node ended
+			os.Exit(docker.NodeExitCode(err)) // tells the world how the node ended
 			return nil
 		},
 	}
@@ -98,7 +97,7 @@ func newAgentCommand(*app) *cobra.Command {
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return failed(agent.Main(context.Background(), os.Stdin, os.Stdout))
+			return failed(docker.ServeAgent(context.Background(), os.Stdin, os.Stdout))
 		},
 	}
 }

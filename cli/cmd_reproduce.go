@@ -13,8 +13,8 @@ import (
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/targets"
 )
 

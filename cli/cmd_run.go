@@ -12,9 +12,9 @@ import (
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/docker/images"
+	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/runs/external"
+	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -106,5 +106,5 @@ func (a *app) withMistake(err error, t targets.Target, s spec.Spec) error {
 
 // planner returns the Planner of this command, whose flags must be parsed.
 func (a *app) planner() planner.Planner {
-	return planner.Planner{Conductor: a.conductor(), CheckImage: images.Validate}
+	return planner.Planner{Conductor: a.conductor(), CheckImage: docker.ValidateImage}
 }

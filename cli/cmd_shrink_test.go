@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/hunts/reduce"
+	"github.com/torture-harness/torture/internal/hunt/reduce"
 )
 
 func TestUnrepeatedFailureIsUnknown(t *testing.T) {

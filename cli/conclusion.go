@@ -10,9 +10,9 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
 // printConclusion prints the last lines of a command on a terminal.

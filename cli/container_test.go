@@ -15,8 +15,8 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run/containers"
 	"github.com/torture-harness/torture/targets/all"
 )
 

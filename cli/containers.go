@@ -9,9 +9,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/run/containers"
+	"github.com/torture-harness/torture/internal/run/external"
 )
 
 // containerFlagNames are the flags of addContainerFlags, as help.Group takes them.

@@ -7,12 +7,12 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/internal/worlds/database"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/database"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // unusedPatience limits the removal of data after a run whose load has not begun. Its server may be out of reach.

@@ -15,8 +15,8 @@ import (
 
 	checkers "github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/targets/maelstrom"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/workloads/maelstrom"
 	"github.com/torture-harness/torture/targets/all"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/compose"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/system/compose"
 )
 
 // dryRun checks the files and flags of run or hunt, and prints what it has understood. It contacts no

@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/planner"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/docker"
-	"github.com/torture-harness/torture/internal/runs/hunted"
+	"github.com/torture-harness/torture/internal/run/hunted"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )

@@ -17,10 +17,11 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/hunt"
+	engine "github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/hunt"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -63,7 +64,7 @@ var mirrorTarget = targets.Target{
 	Name: "mirror", Doc: "A register that every node keeps for itself.", Source: "an example",
 	Nodes:    []targets.Role{{Name: "mirror", Doc: "keeps a register", Count: 3, Grows: true, New: newMirror}},
 	Messages: messages,
-	Faults:   []nemesis.Kind{nemesis.Partition, nemesis.Kill},
+	Faults:   []nemesis.Kind{nemesis.Partition, nemesis.Kill, nemesis.Pause},
 	Checkers: checker.Registry{declareAtMost()},
 	Workloads: []targets.Workload{{
 		Name: "register",
@@ -79,6 +80,10 @@ var mirrorTarget = targets.Target{
 func blink(node string) gen.Generator {
 	f := nemesis.Fault{ID: "blink-1", Kind: nemesis.Pause, Targets: []string{node}}
 	return gen.Nemesis(gen.Seq(gen.Sleep(10*time.Second), gen.Of(nemesis.InjectOp(f)), gen.Sleep(time.Second), gen.Of(nemesis.CureOp(f))))
+}
+
+func simulateBlink(ctx context.Context) (histories.History, checker.Result, error) {
+	return run.Simulate(ctx, mirrorTarget, store.Manifest{Seed: 1, TimeLimit: 20 * time.Second}, blink("n1"))
 }
 
 // atMost finds reads of a number above a limit.
@@ -119,23 +124,15 @@ func declareAtMost() checker.Declaration {
 
 // What blink says is done.
 func TestExampleSchedule(t *testing.T) {
-	tr, err := run.NewTrial(mirrorTarget, store.Manifest{Seed: 1}, nil)
-	if err != nil {
-		t.Fatal(err)
+	h, result, err := simulateBlink(t.Context())
+	if err != nil || result.Verdict == checker.Unknown || result.Verdict == checker.Vacuous {
+		t.Fatal(result.Verdict, result.Why, err)
 	}
-	w := tr.Simulated()
-	defer w.Close()
-	p := tr.Plan(w.Now())
-	p.Generator, p.Nemeses = blink("n1"), []histories.Process{nemesis.Pause.Process()}
 	var done []string
-	note := func(op histories.Op) error {
+	for _, op := range h.All() {
 		if op.Process.Nemesis() && op.Type == histories.OK {
 			done = append(done, fmt.Sprintf("%s after %.0fs", op.F, op.Time.Duration().Seconds()))
 		}
-		return nil
-	}
-	if err := run.Loop(t.Context(), p, w, note); err != nil {
-		t.Fatal(err)
 	}
 	if got := strings.Join(done, ", "); got != "inject after 10s, cure after 11s" {
 		t.Errorf("done was %q", got)
@@ -165,7 +162,7 @@ var gossip = targets.Measure{
 }
 
 func TestMeasureOfExample(t *testing.T) {
-	measured, err := hunt.Bench{Place: run.Simulator(), Limit: time.Minute}.Take(context.Background(), []hunt.Task{{Target: with(mirrorTarget, gossip), Measure: gossip}})
+	measured, err := hunt.Bench{Place: engine.Simulator(), Limit: time.Minute}.Take(context.Background(), []hunt.Task{{Target: with(mirrorTarget, gossip), Measure: gossip}})
 	if err != nil || measured[0].Verdict != checker.Valid || !measured[0].Finding.Holds {
 		t.Errorf("%+v, %v", measured, err)
 	}

@@ -8,9 +8,9 @@ import (
 	"syscall"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/cli/process"
-	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/cli/internal/process"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/secret"
 	"github.com/torture-harness/torture/report"
 )
 

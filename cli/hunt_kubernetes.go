@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/internal/campaign"
+	"github.com/torture-harness/torture/cli/internal/process"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/cli/process"
-	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/docker"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/hunts/kube"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/hunt/kube"
+	"github.com/torture-harness/torture/internal/results/conduct"
 )
 
 // huntInPods hunts in the pods of a Job and prints the result, or only prints the Job.

@@ -7,9 +7,9 @@ import (
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -13,12 +13,12 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/targetkind"
-	"github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/histories/targetkind"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/targets/registers"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 )
 

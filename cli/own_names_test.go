@@ -12,8 +12,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/spec"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/system"
-	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )

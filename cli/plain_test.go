@@ -10,12 +10,12 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/suggest"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
+	"github.com/torture-harness/torture/internal/sim/programs"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/worlds/programs"
-	systems "github.com/torture-harness/torture/systems/all"
+	"github.com/torture-harness/torture/internal/testaid/unruly"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
-	"github.com/torture-harness/torture/targets/unruly"
 )
 
 // envOwn makes the test program know the tests' own targets too.

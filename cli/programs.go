@@ -10,11 +10,11 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/workloads/maelstrom"
-	"github.com/torture-harness/torture/internal/worlds/programs"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/sim/programs"
+	"github.com/torture-harness/torture/internal/targets/maelstrom"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/nodename"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // watch shows the progress of the run tr, whose nodes have started, until stop is called. The caller

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/secret"
 	"github.com/torture-harness/torture/internal/results/filecheck"
-	"github.com/torture-harness/torture/internal/runs/hunted"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/run/hunted"
 	"github.com/torture-harness/torture/system"
 )
 

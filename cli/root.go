@@ -4,7 +4,7 @@
 //	func main() { cli.Main(myTarget) }
 //
 // The package contains the commands, their flags and their output. The work is done by
-// the packages run, run/conduct, run/hunt, docker and report.
+// the packages run, internal/results/conduct, internal/hunt, docker and report.
 package cli
 
 import (
@@ -28,21 +28,21 @@ import (
 	"github.com/torture-harness/torture/cli/internal/interimcheck"
 	"github.com/torture-harness/torture/cli/internal/jobfiles"
 	"github.com/torture-harness/torture/cli/internal/output"
+	"github.com/torture-harness/torture/cli/internal/process"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/cli/internal/suggest"
-	"github.com/torture-harness/torture/cli/process"
-	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/internal/worlds/pinned"
-	"github.com/torture-harness/torture/internal/worlds/relay"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/sim"
+	"github.com/torture-harness/torture/internal/blackbox/pinned"
+	"github.com/torture-harness/torture/internal/blackbox/relay"
+	"github.com/torture-harness/torture/internal/histories/secret"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run/containers"
+	"github.com/torture-harness/torture/internal/run/external"
+	"github.com/torture-harness/torture/internal/sim"
 	"github.com/torture-harness/torture/targets"
 )
 

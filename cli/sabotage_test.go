@@ -8,10 +8,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/sim"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/sim"
 	"github.com/torture-harness/torture/targets/all"
 )
 

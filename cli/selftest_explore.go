@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/torture-harness/torture/cli/terminal"
+	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/run/explore"
+	"github.com/torture-harness/torture/internal/run/explore"
 	"github.com/torture-harness/torture/targets"
 )
 

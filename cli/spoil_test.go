@@ -16,10 +16,10 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/total"
 )

@@ -90,7 +90,7 @@ func TestNoCommandIsNamedOtherwise(t *testing.T) {
 	}
 	command := regexp.MustCompile(`\btorture (` + strings.Join(names, "|") + `)\b`)
 	stored := map[string]bool{
-		"run/conduct/judge.go": true, "run/conduct/advice.go": true, // see pasteable
+		"internal/results/conduct/judge.go": true, "internal/results/conduct/advice.go": true, // see pasteable
 		"report/measured.go": true,                                                                   // a page for the repository
 		"cli/topics.go":      true, "cli/topics_checkers.go": true, "cli/topics_kubernetes.go": true, // help, whose pages replace the word
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/worlds/programs"
+	"github.com/torture-harness/torture/internal/sim/programs"
 	"github.com/torture-harness/torture/targets"
 )
 

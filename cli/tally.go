@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
 )
 
 // huntError returns the error with which a hunt ends. It is a failure if torture failed in

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
 )
 
 // The time left of a hunt is visible on a terminal with 80 columns.

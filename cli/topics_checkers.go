@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/cli/internal/help"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 	"github.com/torture-harness/torture/targets"
 )
 

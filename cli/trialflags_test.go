@@ -11,10 +11,10 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
-	systems "github.com/torture-harness/torture/systems/all"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
+	"github.com/torture-harness/torture/internal/testaid/unruly"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
-	"github.com/torture-harness/torture/targets/unruly"
 )
 
 // A target's flag may have the name of a command's flag for a path. Each value reaches the flag

@@ -11,9 +11,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/testaid/unruly"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/unruly"
 )
 
 // A node that answers nobody after its restart is named. It does not delay the final
@@ -70,7 +70,7 @@ func TestContract(t *testing.T) {
 		"chatters":        {"answered-twice", "message-storm"},
 		"breeds":          {"message-storm", "the world ended the run, since nodes sent ", "most were n", "'s hello"},
 		"never-rests":     {"livelock", "is in a livelock: Timer tick was called 20001 times within a second"},
-		"panics":          {"node-panic", "index out of range [21] with length 0, in unruly.(*member).Timer (targets/unruly/node.go:"},
+		"panics":          {"node-panic", "index out of range [21] with length 0, in unruly.(*member).Timer (internal/testaid/unruly/node.go:"},
 	} {
 		t.Run(bug, func(t *testing.T) {
 			store := t.TempDir()

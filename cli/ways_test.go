@@ -13,10 +13,10 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/run/conduct"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -100,7 +100,7 @@ func TestOneAnswerOfEachWorkload(t *testing.T) {
 	}
 	for _, w := range targets.OfSystem(system.System{}).Workloads {
 		if !covered[w.Name] {
-			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Files to internal/workloads/workload/traits_table.go", w.Name)
+			t.Errorf("the workload %s has no stored run: add one to testdata/unreleased, and its Files to internal/targets/workload/traits_table.go", w.Name)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/torture-harness/torture/internal/base/proc"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
 )
 
 // huntWorkers returns n workers for a hunt. Each is a process of this program that runs

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
 )
 

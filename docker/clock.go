@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // clockFaults is the family of wrong clocks. torture's own nodes shift their clocks themselves. A foreign

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
-	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // clockTolerance is the largest accepted difference between a clock and its expected

@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/damage"
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/internal/data/corruption"
-	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/histories/corruption"
+	"github.com/torture-harness/torture/internal/histories/outage"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/damage"
-	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/histories/corruption"
 	"github.com/torture-harness/torture/nemesis"
 )
 

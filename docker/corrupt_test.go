@@ -11,8 +11,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/corruption"
-	"github.com/torture-harness/torture/internal/data/logmark"
+	"github.com/torture-harness/torture/internal/histories/corruption"
+	"github.com/torture-harness/torture/internal/histories/logmark"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"

@@ -14,8 +14,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/diskfault"
-	"github.com/torture-harness/torture/internal/data/logmark"
+	"github.com/torture-harness/torture/internal/histories/diskfault"
+	"github.com/torture-harness/torture/internal/histories/logmark"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/nemesis"
 )
 

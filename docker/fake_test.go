@@ -13,11 +13,11 @@ import (
 
 	"github.com/docker/docker/api/types"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/fake"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/system"
 	clients "github.com/torture-harness/torture/system/program"
 	"github.com/torture-harness/torture/targets"

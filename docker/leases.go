@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // leases are active faults, in the order of their injection.

@@ -12,9 +12,9 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"golang.org/x/sys/unix"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/overload"
+	"github.com/torture-harness/torture/internal/checker/overload"
 	"github.com/torture-harness/torture/system"
 )
 

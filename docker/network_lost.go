@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/worlds/clients"
+	"github.com/torture-harness/torture/internal/blackbox/clients"
 )
 
 // A client cannot distinguish a node that is down from a broken network. The node's agent

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/nemesis"
 )
 

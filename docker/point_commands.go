@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/volatile"
-	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/filename"
 	"github.com/torture-harness/torture/docker/internal/volatile"
-	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/torture-harness/torture/docker/internal/parallel"
 	"github.com/torture-harness/torture/docker/internal/volatile"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 )
 
 // linger is the time for which victims run on with frozen disks. An answer that needs no further

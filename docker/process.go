@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 

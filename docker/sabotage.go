@@ -2,7 +2,7 @@ package docker
 
 import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
-	"github.com/torture-harness/torture/nemesis/ledger"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 )
 
 // Sabotage is an error that a test builds into a world of containers: faults are

@@ -9,10 +9,10 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/data/diskfault"
-	"github.com/torture-harness/torture/internal/data/logmark"
+	"github.com/torture-harness/torture/internal/histories/diskfault"
+	"github.com/torture-harness/torture/internal/histories/logmark"
 )
 
 // supervisor implements cluster.Supervisor. It decides which family prevails if several could explain an event.

@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/internal/data/rollout"
-	"github.com/torture-harness/torture/internal/data/upgrade"
+	"github.com/torture-harness/torture/internal/histories/rollout"
+	"github.com/torture-harness/torture/internal/system/upgrade"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/cluster"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/histories/rollout"
 	"github.com/torture-harness/torture/system"
 )
 

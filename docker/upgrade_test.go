@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/histories/rollout"
 	"github.com/torture-harness/torture/nemesis"
 )
 

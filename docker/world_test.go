@@ -19,9 +19,9 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
-	"github.com/torture-harness/torture/run"
 )
 
 var _ run.World = (*World)(nil)

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/internal/worlds/programs"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/sim/programs"
 )
 
 func writeCheckers(_ *testing.T, p *page) {

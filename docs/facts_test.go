@@ -22,7 +22,7 @@ func writeFacts(t *testing.T, p *page) {
 	p.intro("Facts of anomalies", `In JSON, an anomaly has the field 'facts', with its details in a form that a program can read. This page lists all facts.
 A checker states only the facts that apply. An op is one event of the history, and the anomaly's field 'ops' has the numbers
 of its events. [Runs](../runs.md) describes the rest of a result.`)
-	file := parse(t, "../internal/judge/fact/names.go")
+	file := parse(t, "../internal/checker/fact/names.go")
 	structs := map[string]ast.Expr{}
 	for n := range ast.Preorder(file) {
 		if spec, ok := n.(*ast.TypeSpec); ok {

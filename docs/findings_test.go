@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/internal/base/plural"
-	systems "github.com/torture-harness/torture/systems/all"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 )
 
 func writeFindings(_ *testing.T, p *page) {

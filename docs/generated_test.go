@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli"
-	systems "github.com/torture-harness/torture/systems/all"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )

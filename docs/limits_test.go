@@ -18,7 +18,7 @@ const limits = `
 files
 size of a line, event or JSON document in a history, run or schedule | {histories/store/limits.go RecordDefault bytes} | Refused. '--max-record' raises the limit up to {histories/store/limits.go RecordMax bytes}. 'run.json' may have a quarter of the limit.
 size of the record of a shard | {histories/store/limits.go RecordMax bytes} | 'merge' does not count the shard.
-length of a line in the file of '--known' | {internal/hunts/hunts/known.go lineMax bytes} | Refused.
+length of a line in the file of '--known' | {internal/hunt/hunts/known.go lineMax bytes} | Refused.
 compression ratio of a file whose content exceeds {histories/store/limits.go unpackAlways bytes} | {histories/store/limits.go RatioDefault} | Refused. '--max-ratio' raises the limit.
 window size of a zstd file | {histories/store/limits.go zstdWindow bytes} | Refused.
 events in a history | 2³¹ − 1 | Refused.
@@ -38,62 +38,62 @@ number of keys in '--keys' | {generators/keydist.go keysMax} | Refused.
 '--sync-time' for a real system | 100 ms | Refused.
 '--cpus' | 1,000 | Refused.
 '--workers' | {cli/internal/spec/check.go WorkersMax} | Refused.
-'--nodes', '--ops' and '--faults' of 'explore', in this order | {run/explore/world.go NodesMax}, {run/explore/options.go OpsMax}, {run/explore/options.go FaultsMax} | Refused.
+'--nodes', '--ops' and '--faults' of 'explore', in this order | {internal/run/explore/world.go NodesMax}, {internal/run/explore/options.go OpsMax}, {internal/run/explore/options.go FaultsMax} | Refused.
 '--ops', '--clients' and '--keys' of 'gen', in this order | 10⁹, 10⁶, 10⁷ | Refused.
 schedules
 rate of a 'bandwidth' fault, in bytes per second | {nemesis/kinds.go rateMax} | Refused.
 crashes that follow the first one in a series of crashes | {nemesis/series.go thenMax} | Refused.
 versions of a node in one run | 2 | There are no rollbacks, and no chains of upgrades.
 compose
-size of a compose file or an env file | {system/compose/copy.go bytesMax bytes} | Refused.
-line breaks, commas and brackets in such a file | {system/compose/limits.go marksMax} | Refused.
-nesting depth of such a file | {system/compose/limits.go depthMax} | Refused.
-elements in one list or mapping | {system/compose/limits.go childrenMax} | Refused.
-keys and values, after expanding aliases, merges, 'extends' and port ranges | {system/compose/limits.go valuesMax} | Refused.
-text that aliases, variables and env files add | {system/compose/limits.go growthMax bytes} | Refused.
+size of a compose file or an env file | {internal/blackbox/compose/copy.go bytesMax bytes} | Refused.
+line breaks, commas and brackets in such a file | {internal/blackbox/compose/limits.go marksMax} | Refused.
+nesting depth of such a file | {internal/blackbox/compose/limits.go depthMax} | Refused.
+elements in one list or mapping | {internal/blackbox/compose/limits.go childrenMax} | Refused.
+keys and values, after expanding aliases, merges, 'extends' and port ranges | {internal/blackbox/compose/limits.go valuesMax} | Refused.
+text that aliases, variables and env files add | {internal/blackbox/compose/limits.go growthMax bytes} | Refused.
 length of a 'command' or 'entrypoint' that is written as one string | about 45 KiB | Refused. A command that is written as a list may be longer.
-total size of the commands and variables of all nodes | {system/compose/copy.go bytesMax bytes} | Refused.
-length of the project's name, in bytes | {system/compose/limits.go nameMax} | Refused.
+total size of the commands and variables of all nodes | {internal/blackbox/compose/copy.go bytesMax bytes} | Refused.
+length of the project's name, in bytes | {internal/blackbox/compose/limits.go nameMax} | Refused.
 published ports of a node, besides its main port | {docker/internal/cluster/reach.go publishedMax} | Clients reach the other ports only by a direct route to the node.
-values of a variable in 'x-torture.settings' | {system/compose/settings.go valuesOfSettingMax} | Refused.
-combinations of these values | {internal/worlds/realsystem/settings.go combinationsMax} | Hunts draw no others.
-active services | {system/compose/limits.go servicesMax} | Refused.
+values of a variable in 'x-torture.settings' | {internal/blackbox/compose/settings.go valuesOfSettingMax} | Refused.
+combinations of these values | {internal/blackbox/realsystem/settings.go combinationsMax} | Hunts draw no others.
+active services | {internal/blackbox/compose/limits.go servicesMax} | Refused.
 containers of jobs and bystanders (services that are not nodes) | {histories/store/bounds.go NodesMax} | Refused.
-ports of a node that clients can use, besides its main port | {system/compose/ports.go portsMax} | The other ports are left out, and a note names them.
-total size of the files that a service mounts | {system/compose/copy.go bytesMax bytes} | Refused.
-number of files that a service mounts | {system/compose/copy.go filesMax} | Refused.
+ports of a node that clients can use, besides its main port | {internal/blackbox/compose/ports.go portsMax} | The other ports are left out, and a note names them.
+total size of the files that a service mounts | {internal/blackbox/compose/copy.go bytesMax bytes} | Refused.
+number of files that a service mounts | {internal/blackbox/compose/copy.go filesMax} | Refused.
 runs
-length of a line that a client, generator or judge program writes | {internal/worlds/child/process.go LineMax bytes} | The run fails.
+length of a line that a client, generator or judge program writes | {internal/system/child/process.go LineMax bytes} | The run fails.
 time for each response of a generator program, except the first | 10 s | The run fails.
 running time of a judge program, plus 1 ms for each event of the history | 5 min | The run fails.
 running time of an interim check, or a third of the run so far if that is longer | 1 min | The check is cancelled, and the run goes on.
-size of a request to a built-in target's node in a container | {host/op.go bodyMax bytes} | Refused.
-size of a message between a built-in target's nodes in containers | {host/frame.go frameMax bytes} | Refused.
+size of a request to a built-in target's node in a container | {docker/internal/host/op.go bodyMax bytes} | Refused.
+size of a message between a built-in target's nodes in containers | {docker/internal/host/frame.go frameMax bytes} | Refused.
 size of the response to an HTTP probe | {docker/internal/probe/probe.go answerMax bytes} | The rest of the response is not searched.
-timers that fire at one node in one second | {sim/budget.go timersMax} | The node counts as livelocked.
-events that wait for a busy node in the simulator | {sim/service.go inboxMax} | Further events are lost or fail.
-total size of the reads of a growing collection, plus {run/reads.go readBytesPerOp} bytes per operation | {run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
-acknowledged adds to each set, with '--at' and a built-in client or the variant 'several-sets' | {run/freshsets.go fullSet} | The load moves on to new keys, unless a set is out or the run has '--judge'.
-time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {internal/workloads/workload/waits.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {internal/workloads/workload/waits.go redeliveryFactor} times as long.
-the same in the workload 'jobs' | twice '--recovery' plus {internal/workloads/workload/waits.go backlogTimeouts} times '--timeout' | The verdict is UNKNOWN.
-size of a node's log, and of the log of its clients | {internal/worlds/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
+timers that fire at one node in one second | {internal/sim/budget.go timersMax} | The node counts as livelocked.
+events that wait for a busy node in the simulator | {internal/sim/service.go inboxMax} | Further events are lost or fail.
+total size of the reads of a growing collection, plus {internal/run/reads.go readBytesPerOp} bytes per operation | {internal/run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
+acknowledged adds to each set, with '--at' and a built-in client or the variant 'several-sets' | {internal/run/freshsets.go fullSet} | The load moves on to new keys, unless a set is out or the run has '--judge'.
+time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {internal/targets/workload/waits.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {internal/targets/workload/waits.go redeliveryFactor} times as long.
+the same in the workload 'jobs' | twice '--recovery' plus {internal/targets/workload/waits.go backlogTimeouts} times '--timeout' | The verdict is UNKNOWN.
+size of a node's log, and of the log of its clients | {internal/blackbox/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
 length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
 size of a node's data that is saved with the run | {docker/internal/cluster/native_disk.go diskMax bytes} | The rest of the data is not saved.
-size of a file named in the command of a client, generator or judge | {internal/worlds/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
+size of a file named in the command of a client, generator or judge | {internal/blackbox/realsystem/stored.go clientFileMax bytes} | The run keeps no copy of the file.
 total size of the files named in the client's command, with '--client-in' | {docker/internal/cluster/client_files.go clientFilesMax bytes} | Refused.
 unsynced changes to one file that a power loss can undo | {docker/internal/volatile/undo_linux.go recordsMax} | Older changes become durable.
-length of a secret that is masked wherever it occurs, in bytes | at least {internal/data/secret/names.go valueMin} | A shorter one is masked only after its name.
-size of a configuration file in which secrets are found; size of a compose file's secret | {internal/data/secret/config.go ConfigMax bytes}; {system/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
-compressed size of the Kubernetes Secret of a hunt | {internal/hunts/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
-connections of a run to a running PostgreSQL or MySQL, beyond one for each client | {internal/worlds/database/sqlclient/tally.go spareMax} | Operations fail until a connection ends.
-the same at Redis or etcd, beyond those that the clients need | {internal/worlds/database/connections.go SpareConnections} | Operations fail until a connection ends.
-rounds that 'hunt --at' keeps for each workload and result | {internal/hunts/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
+length of a secret that is masked wherever it occurs, in bytes | at least {internal/histories/secret/names.go valueMin} | A shorter one is masked only after its name.
+size of a configuration file in which secrets are found; size of a compose file's secret | {internal/histories/secret/config.go ConfigMax bytes}; {internal/blackbox/compose/secrets.go secretMax bytes} | The secrets of a larger one are not masked.
+compressed size of the Kubernetes Secret of a hunt | {internal/hunt/kube/pod/secret.go SecretMax bytes} | Further files are pushed with the image. One with a known secret is refused.
+connections of a run to a running PostgreSQL or MySQL, beyond one for each client | {internal/blackbox/database/sqlclient/tally.go spareMax} | Operations fail until a connection ends.
+the same at Redis or etcd, beyond those that the clients need | {internal/blackbox/database/connections.go SpareConnections} | Operations fail until a connection ends.
+rounds that 'hunt --at' keeps for each workload and result | {internal/hunt/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
 faults
-duration of the command of '--fault' or '--heal' | {internal/faults/drill/drill.go commandMinutes} minutes, or '--time-limit' if that is longer | The command is killed, and the run has no verdict.
-output of such a command | {internal/worlds/child/log.go tailBytes bytes} | The history has only its end.
+duration of the command of '--fault' or '--heal' | {internal/nemesis/drill/drill.go commandMinutes} minutes, or '--time-limit' if that is longer | The command is killed, and the run has no verdict.
+output of such a command | {internal/system/child/log.go tailBytes bytes} | The history has only its end.
 delay between a trigger (a new leader or a log line) and its fault | 1 s | No fault is injected for this event.
 time that a schedule waits for a trigger, unless it sets 'within' | 10 s | The fault is injected without the trigger.
-size of an answer to the probe 'replica'; positions in it; bytes of a digest | {internal/data/replica/parse.go answerMax bytes}; {internal/data/replica/parse.go statesMax}; {internal/data/replica/parse.go textMax} | The probe fails.
+size of an answer to the probe 'replica'; positions in it; bytes of a digest | {internal/histories/replica/parse.go answerMax bytes}; {internal/histories/replica/parse.go statesMax}; {internal/histories/replica/parse.go textMax} | The probe fails.
 occurrences of one declared event at one node in a run | {docker/internal/cluster/foreign_events.go eventsMax} | Further ones are not counted.
 output of a command under 'members' or 'admin' | {docker/internal/cluster/command.go outputMax bytes} | The rest of the output is ignored.
 file name patterns with crash points: at one node, and in one directory | {docker/internal/volatile/census_linux.go kindsMax}, {docker/internal/volatile/census_linux.go siblingsMax} | Further files share a pattern.
@@ -107,9 +107,9 @@ passes over the history by other searches (the default of '--option budget') | {
 sum of all additions to a counter | 2⁶¹ | The verdict is UNKNOWN.
 results
 anomalies of one kind that a result lists | {checker/checker.go CasesMax} | Further anomalies are counted, and permits and excuses see them.
-size of one value in the facts of an anomaly | {internal/judge/fact/fact.go textMax bytes} | The value is left out.
-events that an explanation lists | {report/story/chronicle.go eventsMax} | Other events are left out.
-events in a history for which explanations use the records of nodes | {report/story/records.go tracedMax} | The explanation lists no events.
+size of one value in the facts of an anomaly | {internal/checker/fact/fact.go textMax bytes} | The value is left out.
+events that an explanation lists | {internal/report/story/chronicle.go eventsMax} | Other events are left out.
+events in a history for which explanations use the records of nodes | {internal/report/story/records.go tracedMax} | The explanation lists no events.
 anomalies in a report, and operations in one drawing | {report/html.go anomaliesMax}, {checker/linear/draw.go drawingMax} | The others are left out.
 rows for the messages of an anomaly in its diagram, and further messages listed below it | {report/drawing_spacetime.go spaceTimeRowsMax}, {report/drawing_messages.go unshownMax} | The report says how many are left out.
 faults, records of nodes, and rows in the timeline of a report | {report/explorer.go faultsMax}, {report/explorer.go recordsMax}, {report/lanes.go rowsMax} | The report shows a selection.

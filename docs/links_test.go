@@ -111,7 +111,7 @@ func sources(t *testing.T, project fs.FS) (files []string) {
 		if err != nil {
 			return err
 		}
-		if entry.IsDir() && slices.Contains(notSources, entry.Name()) && file != "internal/runs" {
+		if entry.IsDir() && slices.Contains(notSources, entry.Name()) && file != "internal/run" {
 			return fs.SkipDir
 		}
 		info, err := entry.Info()

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-const recordDir = "../internal/data/record/"
+const recordDir = "../internal/histories/record/"
 
-// A record is a declaration of internal/data/record.
+// A record is a declaration of internal/histories/record.
 type record struct {
 	name, event string
 	fields      [][2]string // name and meaning

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/worlds/programs"
+	"github.com/torture-harness/torture/internal/sim/programs"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // Reads runs the operations of g, but with a given share of reads from 0 to 1. It

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // causeField names an additional field of administrative operations, in Op.Ext. It has

@@ -3,7 +3,7 @@ package nemesis
 import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	appoutage "github.com/torture-harness/torture/internal/data/outage"
+	appoutage "github.com/torture-harness/torture/internal/histories/outage"
 )
 
 // baselineOps is the number of successes for which the first fault of an application waits. The service

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // A brief restart lasts at most Cluster.BriefRestart. It does not count against the

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // Clients stands for all parties other than nodes. A fault of connections can name it as the caller of a link.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/histories/corruption"
 )
 
 // A corruption outlasts its cure, which only restarts the node. No system promises to survive the

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/histories/diskfault"
 )
 
 // diskBrevity is the factor by which faults of disks are shorter than others, so that a short run

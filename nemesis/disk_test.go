@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/histories/diskfault"
 )
 
 func TestDiskParams(t *testing.T) {

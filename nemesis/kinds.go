@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/histories/rollout"
 )
 
 // Kind is the name of a kind of fault, as it appears in flags, schedules and histories.

@@ -6,7 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/faults/heal"
+	"github.com/torture-harness/torture/internal/nemesis/heal"
 )
 
 // overtime is the stage of a paced schedule with respect to its time limit, see Pace.Overtime.

@@ -8,7 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/faults/heal"
+	"github.com/torture-harness/torture/internal/nemesis/heal"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/crashpoint"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // A node reaches some crash points only during an administrative command. So if a plan has maintenance,

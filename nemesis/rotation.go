@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	appoutage "github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	appoutage "github.com/torture-harness/torture/internal/histories/outage"
 )
 
 // preferredVictims returns the nodes that the next fault of kind i prefers as its victim, or nil. If a paced schedule

@@ -9,9 +9,9 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/faults/exposure"
-	"github.com/torture-harness/torture/internal/faults/heal"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/nemesis/exposure"
+	"github.com/torture-harness/torture/internal/nemesis/heal"
 )
 
 // retryAfter is the pause before a kind of fault that found no possible victims looks for them again.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/crashpoint"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // The values of Trigger.On.

@@ -8,7 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/histories/rollout"
 )
 
 // This file schedules the steps of a rolling upgrade. Like an operator, the schedule takes a step only if the

@@ -8,7 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/rollout"
+	"github.com/torture-harness/torture/internal/histories/rollout"
 )
 
 func upgradePlan(nodes int, others ...Kind) Plan {

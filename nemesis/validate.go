@@ -12,7 +12,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // checkParams returns an error if params, a JSON object, has a parameter that faults

@@ -1,7 +1,7 @@
 package node
 
 // reloader is an argument of Env.Read that reads all keys with a prefix, and keeps their decoded
-// values from one start of a node to the next. Only package targets/internal/reload has one.
+// values from one start of a node to the next. Only package internal/targets/reload has one.
 type reloader interface {
 	// ReloadFrom gets the results of decodingDisk.Decoded.
 	ReloadFrom(keys []string, kept *any, unchanged int)

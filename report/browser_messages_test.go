@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/histories/trace"
 	"github.com/torture-harness/torture/internal/testaid/browser"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 )
 
 // clockJumps returns a sentence about the jumps of the engine's time of day, or "".

@@ -6,7 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // colouredKinds are the kinds of faults in the order of their colours, --k0 and so on.

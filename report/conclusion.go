@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/layout"
-	"github.com/torture-harness/torture/internal/runs/verdict"
+	"github.com/torture-harness/torture/internal/run/verdict"
 )
 
 // sentenceMax is the maximum size of a checker's words in a conclusion, in bytes.

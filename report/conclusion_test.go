@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	grounds "github.com/torture-harness/torture/internal/judge/reason"
+	grounds "github.com/torture-harness/torture/internal/checker/reason"
 )
 
 // The sentence of a conclusion keeps the caveats of its verdict.

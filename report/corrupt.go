@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/histories/corruption"
 )
 
 // damages returns a sentence about the nodes whose files were corrupted, and about their refusals to

@@ -11,10 +11,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/nodename"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/report/internal/cast"
-	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/report/cast"
+	"github.com/torture-harness/torture/internal/report/story"
 )
 
 // A drawing is the evidence of one anomaly. It needs no script. The zero drawing shows nothing.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/histories/trace"
 )
 
 // A reaction is all that a node does at one instant. A simulated node handles a request, a message or a timer

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/histories/timeline"
+	"github.com/torture-harness/torture/internal/histories/trace"
 )
 
 // readTrace returns the trace in a run's directory, up to its first line that is no event. Most runs have none.

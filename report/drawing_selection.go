@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/trace"
+	"github.com/torture-harness/torture/internal/histories/trace"
 )
 
 // A selection is the bursts that a space-time diagram has so far.

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/data/trace"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/report/internal/cast"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/histories/timeline"
+	"github.com/torture-harness/torture/internal/histories/trace"
+	"github.com/torture-harness/torture/internal/report/cast"
 )
 
 const (

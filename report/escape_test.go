@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/run/compare"
+	"github.com/torture-harness/torture/internal/run/compare"
 )
 
 // A name cannot add a line to a report, or an invisible character to its page.

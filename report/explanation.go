@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/layout"
-	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/internal/report/story"
 )
 
 // Explanation returns a few sentences about an anomaly of a run that broke a

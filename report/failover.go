@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/downtime"
-	"github.com/torture-harness/torture/internal/judge/failover"
+	"github.com/torture-harness/torture/internal/checker/downtime"
+	"github.com/torture-harness/torture/internal/checker/failover"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // promotionsShown is the number of promotions that a failoverBlock lists.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // faultWords returns a text for each op that injects or cures a fault. The explorer shows it in place of the op's JSON.

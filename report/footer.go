@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/targetkind"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/targetkind"
 )
 
 // census is what a single pass over a history counts. It lets the footer skip the other

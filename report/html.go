@@ -16,13 +16,13 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/results/tracker"
-	"github.com/torture-harness/torture/internal/worlds/envsecret"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/report/internal/cast"
-	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/report/cast"
+	"github.com/torture-harness/torture/internal/report/story"
+	"github.com/torture-harness/torture/internal/report/tracker"
+	"github.com/torture-harness/torture/internal/system/envsecret"
 )
 
 //go:embed page.html page.css ui/*.js measured.html matrix.html matrix.css

@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/internal/report/story"
 )
 
 // explainedKindsMax limits the kinds of anomalies that a page explains, since each explanation reads the history.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/overload"
+	"github.com/torture-harness/torture/internal/checker/overload"
 )
 
 // load returns a sentence about the time in which the nodes' machine was overloaded, and in which nodes used

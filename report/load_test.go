@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/overload"
+	"github.com/torture-harness/torture/internal/checker/overload"
 )
 
 func TestLineAboutLoad(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/histories/secret"
 )
 
 // nodeLog is the end of a node's log.

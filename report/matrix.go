@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/run/compare"
+	"github.com/torture-harness/torture/internal/run/compare"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/run/compare"
+	"github.com/torture-harness/torture/internal/run/compare"
 )
 
 var matrixPage = template.Must(template.New("matrix.html").ParseFS(assets, "matrix.html"))

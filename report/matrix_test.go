@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/run/compare"
+	"github.com/torture-harness/torture/internal/run/compare"
 )
 
 // compared is a comparison with each sort of cell.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -9,8 +9,8 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/loadend"
-	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/histories/loadend"
+	"github.com/torture-harness/torture/internal/histories/outage"
 )
 
 // Slow returns how many requests per second the clients of a run issued in its main phase. It reports

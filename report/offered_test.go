@@ -9,7 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/histories/outage"
 )
 
 // fallingLoad returns 10 s of one client's requests. They take 100 ms until 4 s, and then a second, of which

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/downtime"
+	"github.com/torture-harness/torture/internal/checker/downtime"
 )
 
 // outagesShown is the number of outages that the terminal shows.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/downtime"
+	"github.com/torture-harness/torture/internal/checker/downtime"
 )
 
 func TestTerminalShowsTheLongestOutagesAndThePageAll(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/workloads/maelstrom"
-	"github.com/torture-harness/torture/internal/worlds/envsecret"
-	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/internal/report/story"
+	"github.com/torture-harness/torture/internal/system/envsecret"
+	"github.com/torture-harness/torture/internal/targets/maelstrom"
 )
 
 // This file has the parts of a report that only the run of a user's program has.

@@ -21,11 +21,11 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/histories/tally"
 	wording "github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/targetkind"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/histories/tally"
+	"github.com/torture-harness/torture/internal/histories/targetkind"
 )
 
 // Input is a run and its result. Only History and Result are required.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/results/tracker"
+	"github.com/torture-harness/torture/internal/report/tracker"
 )
 
 // casesShown is the maximum number of test cases that a summary lists.

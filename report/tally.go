@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/tally"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	grounds "github.com/torture-harness/torture/internal/judge/reason"
+	grounds "github.com/torture-harness/torture/internal/checker/reason"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the transcripts anew")

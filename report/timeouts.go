@@ -9,7 +9,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 var timedOut = regexp.MustCompile(`(?i)timed?[ _-]?out|deadline[ _-]?exceeded`)

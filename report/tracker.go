@@ -7,10 +7,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/faults/drill"
-	"github.com/torture-harness/torture/internal/judge/extent"
-	"github.com/torture-harness/torture/internal/results/tracker"
-	"github.com/torture-harness/torture/report/story"
+	"github.com/torture-harness/torture/internal/checker/extent"
+	"github.com/torture-harness/torture/internal/nemesis/drill"
+	"github.com/torture-harness/torture/internal/report/story"
+	"github.com/torture-harness/torture/internal/report/tracker"
 )
 
 // trackerCalls is the maximum number of calls in a bug report.

@@ -2,7 +2,7 @@ package report
 
 import (
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
 )
 
 // A report has the manifest of a run, but not its run.Place. The functions of this file derive

@@ -3,7 +3,7 @@ package system
 import (
 	"strings"
 
-	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/histories/replica"
 )
 
 // Replica is a probe for the position up to which a node has applied the replicated log, and optionally

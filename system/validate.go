@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/logevent"
+	"github.com/torture-harness/torture/internal/histories/logevent"
 )
 
 // plainName matches names that can be part of the name of a run's directory.

@@ -10,8 +10,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/tally"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // Calls iterates over the operations named f that began in the measured interval, which

@@ -6,7 +6,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/outage"
+	"github.com/torture-harness/torture/internal/histories/outage"
 )
 
 // unlessDeclined is the generator of one node's final operations. A node with a damaged file need not

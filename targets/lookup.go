@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/health"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 	"github.com/torture-harness/torture/nemesis"
 )
 

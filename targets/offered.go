@@ -3,8 +3,8 @@ package targets
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/upgrade"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/system/upgrade"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/system"
 )

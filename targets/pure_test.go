@@ -41,7 +41,7 @@ func TestNodesArePure(t *testing.T) {
 func TestRecordsArePure(t *testing.T) {
 	short.Skip(t, "a second look for impure code")
 	const module = "github.com/torture-harness/torture/"
-	for _, wrong := range newPurist(t).check(module+"internal/data/record", []string{module + "internal/base/jsontext"}, nodeFiles(t, "../internal/data/record")) {
+	for _, wrong := range newPurist(t).check(module+"internal/histories/record", []string{module + "internal/base/jsontext"}, nodeFiles(t, "../internal/histories/record")) {
 		t.Error(wrong)
 	}
 }
@@ -50,8 +50,8 @@ func TestRecordsArePure(t *testing.T) {
 func TestLedgerIsPure(t *testing.T) {
 	short.Skip(t, "a second look for impure code")
 	const module = "github.com/torture-harness/torture/"
-	allowed := []string{module + "histories", module + "nemesis", module + "internal/data/faultkind"}
-	for _, wrong := range newPurist(t).check(module+"nemesis/ledger", allowed, nodeFiles(t, "../nemesis/ledger")) {
+	allowed := []string{module + "histories", module + "nemesis", module + "internal/histories/faultkind"}
+	for _, wrong := range newPurist(t).check(module+"internal/nemesis/ledger", allowed, nodeFiles(t, "../internal/nemesis/ledger")) {
 		t.Error(wrong)
 	}
 }
@@ -69,14 +69,14 @@ var pureImports = strings.Fields(`
 	bytes cmp container/heap container/list encoding encoding/base64 encoding/binary encoding/hex encoding/json
 	errors fmt hash hash/crc32 hash/fnv iter maps math math/bits math/rand/v2 slices sort strconv strings time
 	unicode unicode/utf8
-	github.com/torture-harness/torture/internal/data/record
+	github.com/torture-harness/torture/internal/histories/record
 	github.com/torture-harness/torture/node
-	github.com/torture-harness/torture/targets/group
-	github.com/torture-harness/torture/targets/dependency
+	github.com/torture-harness/torture/targets/internal/group
+	github.com/torture-harness/torture/targets/internal/dependency
 	github.com/torture-harness/torture/targets/internal/inplace
-	github.com/torture-harness/torture/targets/internal/reload
-	github.com/torture-harness/torture/targets/kit
-	github.com/torture-harness/torture/targets/resilience`)
+	github.com/torture-harness/torture/internal/targets/reload
+	github.com/torture-harness/torture/internal/targets/kit
+	github.com/torture-harness/torture/targets/internal/resilience`)
 
 // impureNames are the names in pureImports that a node must not use.
 var impureNames = map[string][]string{

@@ -8,9 +8,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/object"
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/variant"
-	"github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/histories/variant"
+	"github.com/torture-harness/torture/internal/targets/registers"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 )

@@ -15,7 +15,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/targets/rounds"
 	"github.com/torture-harness/torture/system"
 )
 

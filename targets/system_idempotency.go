@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/pattern/idempotency"
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/data/idempotent"
-	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
+	"github.com/torture-harness/torture/internal/histories/variant"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/idempotent"
-	"github.com/torture-harness/torture/internal/data/outage"
-	"github.com/torture-harness/torture/internal/data/variant"
-	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
+	"github.com/torture-harness/torture/internal/histories/outage"
+	"github.com/torture-harness/torture/internal/histories/variant"
+	"github.com/torture-harness/torture/internal/targets/rounds"
 	"github.com/torture-harness/torture/system"
 )
 

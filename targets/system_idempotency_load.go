@@ -9,7 +9,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
 )
 
 // The mix of the workload idempotency. Most operations are new requests, since a fault must meet one

@@ -7,8 +7,8 @@ import (
 	"github.com/torture-harness/torture/checker/object"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/histories/catchup"
+	"github.com/torture-harness/torture/internal/histories/jobs"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/jobs"
-	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/histories/jobs"
+	"github.com/torture-harness/torture/internal/targets/rounds"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/targets/rounds"
 )
 
 // plannedRounds returns the moments at which rounds of reads are planned that begin before the time limit.

@@ -7,7 +7,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/targets/rounds"
 )
 
 // sweepRound returns the next round of final operations, or nil in the end. First each log gets one

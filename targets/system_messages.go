@@ -5,9 +5,9 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/corruption"
-	"github.com/torture-harness/torture/internal/data/outage"
-	"github.com/torture-harness/torture/internal/workloads/rounds"
+	"github.com/torture-harness/torture/internal/histories/corruption"
+	"github.com/torture-harness/torture/internal/histories/outage"
+	"github.com/torture-harness/torture/internal/targets/rounds"
 	"github.com/torture-harness/torture/system"
 )
 

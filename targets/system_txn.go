@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -7,7 +7,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/histories/variant"
 	"github.com/torture-harness/torture/system"
 )
 

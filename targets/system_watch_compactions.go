@@ -8,7 +8,7 @@ import (
 
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/histories/variant"
 )
 
 const (

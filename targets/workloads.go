@@ -13,9 +13,9 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/variant"
-	"github.com/torture-harness/torture/internal/judge/probe"
-	"github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/checker/probe"
+	"github.com/torture-harness/torture/internal/histories/variant"
+	"github.com/torture-harness/torture/internal/targets/registers"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -120,7 +120,7 @@ jobs:
           go-version: "1.26.x"
       - run: sudo apt-get update -qq && sudo apt-get install -y debian-archive-keyring docker-registry
       - run: make build
-      - run: TORTURE_DOCKER=1 TORTURE_DEBIAN=1 go test ./docker/images
+      - run: TORTURE_DOCKER=1 TORTURE_DEBIAN=1 go test ./docker/internal/images
       # Each system at its strongest setting, and each finding with its control.
       - run: |
           failed=0
@@ -163,7 +163,7 @@ jobs:
           - name: platforms
             command: make platforms
           - name: kubernetes
-            command: sudo -E env "PATH=$PATH" TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/hunts/kube -v -timeout 100m
+            command: sudo -E env "PATH=$PATH" TORTURE_NIGHTLY=1 TORTURE_DOCKER=1 go test ./internal/hunt/kube -v -timeout 100m
     env:
       # Without a mirror, the examples' images are built in containers of Debian's public image.
       TORTURE_DEBIAN_MIRROR: ${{ matrix.name == 'platforms' && vars.DEBIAN_MIRROR || '' }}
@@ -215,7 +215,7 @@ jobs:
       # The shrunk find of every planted bug passes on correct nodes.
       - run: go test ./targets/all -v -timeout 100m -run TestShrunkRuns -bugs -first 0
       - run: go test ./targets/all -run TestLaw -seeds 20
-      - run: go test ./systems/all -timeout 60m -rounds 3
+      - run: go test ./internal/blackbox/shipped/all -timeout 60m -rounds 3
   fuzz:
     runs-on: ubuntu-24.04
     timeout-minutes: 150

@@ -3,8 +3,8 @@ package all
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/meaning"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // shapesOf has the shapes that each form allows, except for meaning.AnyForm.

@@ -15,9 +15,9 @@ import (
 	"github.com/torture-harness/torture/checker/linear"
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	systems "github.com/torture-harness/torture/systems/all"
 )
 
 // known has the checkers of this package, and those that come with a real system.

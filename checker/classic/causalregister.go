@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // causalRegisterChecker returns the checker of Jepsen's causal register test. For each key,

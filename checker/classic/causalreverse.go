@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // CausalReverse returns a checker of the operations write(v), which inserts a row, and

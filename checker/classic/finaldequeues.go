@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // readFinalDequeues treats the dequeues that are marked as final as one drain of q. The drain has

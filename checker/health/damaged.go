@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/internal/data/corruption"
-	"github.com/torture-harness/torture/internal/data/faultkind"
+	"github.com/torture-harness/torture/internal/histories/corruption"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
 )
 
 // excusedKind reports whether faults of a kind may have been too few because a damaged node stayed

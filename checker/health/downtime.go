@@ -7,8 +7,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/outage"
-	"github.com/torture-harness/torture/internal/judge/downtime"
+	"github.com/torture-harness/torture/internal/checker/downtime"
+	"github.com/torture-harness/torture/internal/histories/outage"
 )
 
 // outagesOptions are the options with which the checker outages judges a file.

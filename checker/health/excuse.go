@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/overload"
+	"github.com/torture-harness/torture/internal/checker/overload"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // quoteRefusal returns the error of the first refused injection of a kind of fault, after a colon, or "".

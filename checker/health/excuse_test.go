@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	loads "github.com/torture-harness/torture/internal/judge/overload"
+	loads "github.com/torture-harness/torture/internal/checker/overload"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 func TestWhatOverloadExplains(t *testing.T) {

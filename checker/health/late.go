@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/overload"
+	"github.com/torture-harness/torture/internal/checker/overload"
 )
 
 // lateShare says when Late excuses slow nodes: if the machine was overloaded for more

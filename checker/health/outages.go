@@ -6,8 +6,8 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/outage"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/outage"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // An outageTally describes the faults of one kind that took a whole service away from an application.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/diskfault"
-	"github.com/torture-harness/torture/internal/data/rollout"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/catchup"
+	"github.com/torture-harness/torture/internal/histories/diskfault"
+	"github.com/torture-harness/torture/internal/histories/rollout"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 func TestPanics(t *testing.T) {

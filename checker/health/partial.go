@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // A partition is partial for a node if some nodes of its group do not hear each other. One-way cuts

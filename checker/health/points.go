@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // points reports how many crash points of a foreign system's disks were seen, and how many of them were

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/option"
-	"github.com/torture-harness/torture/internal/judge/recovery"
+	"github.com/torture-harness/torture/internal/checker/recovery"
 )
 
 // RecoveryOptions says which nodes must answer after the last fault, how soon, and which

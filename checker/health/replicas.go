@@ -12,10 +12,10 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/corruption"
-	"github.com/torture-harness/torture/internal/data/replica"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/corruption"
+	"github.com/torture-harness/torture/internal/histories/replica"
 )
 
 // ReplicasOptions says which nodes are probed, and how long they may lag.

@@ -10,13 +10,13 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/tally"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/idempotent"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/catchup"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
+	"github.com/torture-harness/torture/internal/histories/tally"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // StatsOptions says how much must have happened in a run for a verdict.

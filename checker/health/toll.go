@@ -9,10 +9,10 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/outage"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/histories/outage"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // tollEvidence is the part of a fault's evidence that only a foreign system has.

@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/reason"
-	"github.com/torture-harness/torture/internal/judge/refusal"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/checker/refusal"
 )
 
 // measure sets the Stats. The verdict is Vacuous if no message got from a producer to a consumer.

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // decideRegister decides in n log n time whether the reads, writes and cas on a register are

@@ -3,7 +3,7 @@ package linear
 import (
 	"fmt"
 
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // fail records in c.found why the calls are not linearizable: a sentence, and the calls

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // cells describes an object that consists of cells, such as one register, a map of registers, or

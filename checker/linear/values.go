@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // written appends the values that a call of a part may have written.

@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // Versioned returns a checker of linearizability for registers that number their values.

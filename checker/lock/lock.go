@@ -13,9 +13,9 @@ import (
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/checker/internal/spread"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/internal/judge/reason"
-	"github.com/torture-harness/torture/internal/judge/refusal"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/checker/refusal"
 )
 
 // Declarations returns the declarations of this package's checkers.

@@ -14,12 +14,12 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/jobs"
-	"github.com/torture-harness/torture/internal/data/timeline"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/histories/catchup"
+	"github.com/torture-harness/torture/internal/histories/jobs"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 type jobsOptions struct {

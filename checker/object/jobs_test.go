@@ -10,8 +10,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/data/jobs"
+	"github.com/torture-harness/torture/internal/histories/catchup"
+	"github.com/torture-harness/torture/internal/histories/jobs"
 )
 
 // A jobCall is a submit, or a successful read. The job of a submit is the position of the call.

@@ -15,10 +15,10 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/internal/judge/reason"
-	"github.com/torture-harness/torture/internal/judge/refusal"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/checker/refusal"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // Watch returns a checker of the changes of registers, one for each key. Its operations are

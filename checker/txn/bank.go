@@ -17,8 +17,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/witness"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/judge/fact"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // BankOptions describes the accounts of a bank.

@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // A ledger has the calls of one bank up to its first final transfer, which has had no time to spread.

@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/cycles"
 	"github.com/torture-harness/torture/checker/internal/graph"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // tellCycle explains a cycle. tell returns the sentence for an edge, and may add the steps that

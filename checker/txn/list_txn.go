@@ -5,8 +5,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/twice"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // checkListTxn checks the micro-operations of one transaction on a list against each other.

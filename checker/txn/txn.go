@@ -7,7 +7,7 @@ package txn
 
 import (
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // Declarations returns the declarations of this package's checkers.

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/graph"
 	start "github.com/torture-harness/torture/checker/internal/initial"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // Patterns of a read that contradicts its own transaction, as Plume names them (Liu et al.,

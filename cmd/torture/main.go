@@ -4,7 +4,7 @@ package main
 
 import (
 	"github.com/torture-harness/torture/cli"
-	systems "github.com/torture-harness/torture/systems/all"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/targets/all"
 )
 

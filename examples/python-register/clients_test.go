@@ -17,7 +17,6 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/system/clienttest"
-	"github.com/torture-harness/torture/system/compose"
 	"github.com/torture-harness/torture/system/program"
 )
 
@@ -143,13 +142,6 @@ func (c cluster) expect(i int, op histories.Op, want string) {
 	must(c.t, err)
 	if got := strings.TrimSpace(fmt.Sprintf("%v %s %s", op.Type, op.Value, op.Error)); got != want {
 		c.t.Fatalf("%s at replica %d: got %q, want %q", op.F, i, got, want)
-	}
-}
-
-func TestComposeFile(t *testing.T) {
-	s, notes, err := compose.Read(t.Context(), "compose.yaml")
-	if err != nil || len(notes) > 0 || len(s.Serving()) != 3 {
-		t.Errorf("got nodes %v, notes %q and error %v: want only three nodes", s.Serving(), notes, err)
 	}
 }
 

@@ -2,8 +2,6 @@
 // A history is valid, or has one chosen anomaly. The same Options give the same history.
 //
 // The package shares no code with the checkers, so its histories test them.
-//
-// This package is part of torture's implementation, and is not meant for users.
 package synth
 
 import (

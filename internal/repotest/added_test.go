@@ -54,7 +54,7 @@ func TestTargetsAreListed(t *testing.T) {
 	all, page := text(t, "targets/all/all.go"), text(t, "docs/reference/targets.md")
 	for _, dir := range folders(t, "targets/*") {
 		name := filepath.Base(dir)
-		if _, err := os.Stat(dir + "/target.go"); err != nil || name == "unruly" { // which is for tests
+		if _, err := os.Stat(dir + "/target.go"); err != nil {
 			continue
 		}
 		declaration := text(t, dir+"/target.go")

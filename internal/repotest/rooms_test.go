@@ -10,57 +10,66 @@ import (
 
 // A room is a layer of the module. Its packages import only each other, and those of the rooms below it.
 type room struct {
-	name string
-	// outside selects its packages that are not in internal/NAME. A package belongs to the room that names it most precisely.
-	outside selector
+	name    string // see roomOf
 	purpose string // one sentence for architecture.md
 }
 
 // rooms has the rooms from the bottom up. TestImports enforces it, and TestMapOfRooms writes it into architecture.md.
 var rooms = []room{
-	{"base", "", "Utilities know nothing of distributed systems: JSON text, plurals, processes and the shell."},
-	{"data", "histories node/. system/.", "Histories, the interface of a node and the declaration of a real system are the vocabulary of all other rooms."},
-	{"judge", "checker", "Checkers find the anomalies in a history, and each kind of anomaly is declared here."},
-	{"faults", "generators nemesis", "Generators decide what clients do and when, and the scheduler does so for faults."},
-	{"workloads", "targets node/nodetest", "A workload pairs a generator with a checker, and a built-in target adds the nodes that serve it."},
-	{"worlds", "sim host docker system/clienttest system/compose system/program systems", "A world runs the nodes and applies the faults: the simulator, or containers with a real system and its clients."},
-	{"runs", "run/. run/compare run/explore", "The main loop records the history of one seed in one world, and a table of rules makes the verdict."},
-	{"results", "report run/conduct", "A run is stored and explained, and a history file of any origin is recognized and checked."},
-	{"hunts", "run/hunt run/matrix", "A hunt chooses the settings of many runs, groups their failures into finds, and shrinks these."},
-	{"commands", "cli cmd " + root, "The command line and the Go library turn a user's request into runs and hunts."},
-	{"testaid", "cli/internal/clitest internal/repotest", "Only tests import this code, and `internal/repotest` tests the repository as a whole."},
+	{"base", "Utilities know nothing of distributed systems: JSON text, plurals, processes and the shell."},
+	{"node", "A node is an algorithm that knows only its environment."},
+	{"histories", "A history has the operations, faults and records of a run, and the store keeps it on disk."},
+	{"system", "A real system is declared by its containers, its probes and its client."},
+	{"checker", "Checkers find the anomalies in a history, and each kind of anomaly is declared here."},
+	{"generators", "Generators decide what clients do and when."},
+	{"nemesis", "The scheduler chooses faults, their victims and their times."},
+	{"targets", "A workload pairs a generator with a checker, and a built-in target adds the nodes that serve it."},
+	{"blackbox", "Real systems are tested from outside: compose files, clients, and the shipped etcd, PostgreSQL and Redis."},
+	{"sim", "The simulator runs nodes in Go and traced programs in virtual time."},
+	{"docker", "The world of containers runs the nodes and applies the faults."},
+	{"run", "The main loop records the history of one seed in one world, and a table of rules makes the verdict."},
+	{"report", "A result is told in the terminal, on a page, in JUnit and in a bug report."},
+	{"results", "A run is performed and stored, and a history file of any origin is recognized and checked."},
+	{"hunt", "A hunt chooses the settings of many runs, groups their failures into finds, and shrinks these."},
+	{"cli", "The command line turns a user's request into runs and hunts."},
+	{"cmd", "The command `torture` passes the built-in targets to `cli`."},
+	{root, "The root package does for a Go test what `cli` does for a command."},
+	{testaid, "Only tests import this code."},
 }
+
+const testaid = "testaid"
 
 // testRoom is the index of the room whose code is not part of the product.
 var testRoom = len(rooms) - 1
 
-func (r room) packages() selector { return selector("internal/"+r.name+" ") + r.outside }
+// roomOf returns the first word of a package's path, apart from internal. As in the standard library, a package
+// whose name ends in test serves tests. So it is in the room testaid, with the packages below it.
+func roomOf(path string) string {
+	if strings.Contains(path+"/", "test/") {
+		return testaid
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(path, "internal/"), "/")
+	return name
+}
 
 // floorOf returns the index of a package's room, or -1 if it has none.
-func floorOf(path string) (floor int) {
-	floor, best := -1, 0
-	for i, r := range rooms {
-		if length := r.packages().match(path); length > best {
-			floor, best = i, length
-		}
-	}
-	return floor
+func floorOf(path string) int {
+	return slices.IndexFunc(rooms, func(r room) bool { return r.name == roomOf(path) })
 }
 
 func TestMapOfRooms(t *testing.T) {
 	inRoot(t)
-	const page, header = "docs/internals/architecture.md", "| room | purpose | packages |\n|---|---|---|\n"
+	const page, header = "docs/internals/architecture.md", "| room | purpose | folders |\n|---|---|---|\n"
 	table := header
 	for _, r := range slices.Backward(rooms) {
-		var names []string
-		for word := range strings.FieldsSeq(string(r.packages())) {
-			if _, err := os.Stat(word); word == root {
-				names = append(names, "the root package")
-			} else if err == nil {
-				names = append(names, "`"+strings.TrimSuffix(word, "/.")+"`")
+		var folders []string
+		for _, folder := range []string{r.name, "internal/" + r.name} {
+			_, err := os.Stat(folder)
+			if err == nil && folder != "internal/"+root {
+				folders = append(folders, "`"+folder+"`")
 			}
 		}
-		table += fmt.Sprintf("| %s | %s | %s |\n", r.name, r.purpose, strings.Join(names, ", "))
+		table += fmt.Sprintf("| %s | %s | %s |\n", r.name, r.purpose, strings.Join(folders, ", "))
 	}
 	text, err := os.ReadFile(page)
 	if err != nil {

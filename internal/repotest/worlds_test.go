@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
 )
 
 var (
@@ -67,14 +67,14 @@ func TestCodeAsksForTraits(t *testing.T) {
 	inRoot(t)
 	for _, f := range productFiles(t) {
 		for _, at := range comparisons(f.syntax, testsForWorld) {
-			t.Errorf("%s tests for one world: ask a trait of internal/data/worldkind, or add one", f.positions.Position(at))
+			t.Errorf("%s tests for one world: ask a trait of internal/histories/worldkind, or add one", f.positions.Position(at))
 		}
 		// Checkers cannot import a manifest, so their fields of that name are others.
-		if under(f.path, "internal/data/targetkind") || under(f.path, "checker") {
+		if under(f.path, "internal/histories/targetkind") || under(f.path, "checker") {
 			continue
 		}
 		for _, at := range comparisons(f.syntax, testsForServices) {
-			t.Errorf("%s tests whether a manifest has services: ask a trait of internal/data/targetkind, or add one", f.positions.Position(at))
+			t.Errorf("%s tests whether a manifest has services: ask a trait of internal/histories/targetkind, or add one", f.positions.Position(at))
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/workloads/padding"
-	"github.com/torture-harness/torture/internal/worlds/child"
+	"github.com/torture-harness/torture/internal/system/child"
+	"github.com/torture-harness/torture/internal/system/padding"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/data/variant"
+	"github.com/torture-harness/torture/internal/histories/variant"
 )
 
 func TestSupportedVariants(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/pattern/commit"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/raft"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets/causal"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/run"
 )
 
 // Clients do not take a correct node for one with a planted bug. This is the control of

@@ -12,8 +12,8 @@ import (
 	"github.com/torture-harness/torture/checker/pattern"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )
 
@@ -24,11 +24,11 @@ import (
 
 // unsimulated has the checkers that judge no simulated run, with the reason why the laws need no test.
 var unsimulated = map[string]string{
-	"answers":              "only real systems make its promise; the tests of systems/all hold it to the laws",
+	"answers":              "only real systems make its promise; the tests of internal/blackbox/shipped/all hold it to the laws",
 	"deployment":           "only real systems are upgraded, and failed requests are its evidence",
 	"outages":              "only --max-outage selects it, and failed requests are its evidence",
 	"logs":                 "it reads the logs of containers, and no answers",
-	"replicas":             "only real systems have its probe; the tests of systems/all hold it to the laws",
+	"replicas":             "only real systems have its probe; the tests of internal/blackbox/shipped/all hold it to the laws",
 	"stalls":               "it measures the harness, and has no anomalies",
 	"unhandled-exceptions": "it counts errors, and has no anomalies",
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/internal/testaid/interimtest"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run"
 )
 
 // provocation is a configuration in which a permitted anomaly appears. The faults come from

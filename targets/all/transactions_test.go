@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/targets/raft"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/dependency"
+	"github.com/torture-harness/torture/targets/internal/dependency"
 )
 
 // Target declares callers with circuit breakers to the harness: nodes, workload, guarantees and

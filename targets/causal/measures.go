@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 var uses = []targets.Use{

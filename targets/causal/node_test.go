@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/node/nodetest"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 var algorithm = nodetest.Algorithm{New: group.NewCausal, Messages: group.Messages(), Roles: []string{"member"}}

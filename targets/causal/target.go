@@ -19,7 +19,7 @@ import (
 	"github.com/torture-harness/torture/checker/pattern/broadcast"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 // Target declares causal broadcast to the harness: its nodes, workload, guarantee and planted

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // waiter is an unanswered operation of a client.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
 	"github.com/torture-harness/torture/node"
 )
 

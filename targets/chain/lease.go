@@ -1,7 +1,7 @@
 package chain
 
 import (
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -22,9 +22,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/reload"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/internal/reload"
 )
 
 const (

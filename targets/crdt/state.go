@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 type (

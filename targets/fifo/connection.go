@@ -3,10 +3,10 @@ package fifo
 import (
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/group"
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 // A connection has the properties of TCP (RFC 9293), however the network treats its

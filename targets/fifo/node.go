@@ -16,9 +16,9 @@
 package fifo
 
 import (
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/group"
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 // Messages is the codec of the messages between nodes.

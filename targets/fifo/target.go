@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/pattern/broadcast"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 // Target declares FIFO broadcast to the harness: its nodes, workload, guarantees and planted

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // mesh is a set of replicas with different clocks. Their messages are reordered, delayed,

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
-	"github.com/torture-harness/torture/targets/resilience"
+	"github.com/torture-harness/torture/targets/internal/resilience"
 )
 
 // caller is a node between clients and servers. It repeats failed requests with the same key at

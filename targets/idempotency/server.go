@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // Accounts of the service, and the balance of each at first.

@@ -39,10 +39,10 @@ import (
 	"math"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets/internal/inplace"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 const (

@@ -3,7 +3,7 @@ package primary
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
 	"github.com/torture-harness/torture/node"
 )
 

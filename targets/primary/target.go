@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker/object"
 	"github.com/torture-harness/torture/checker/pattern/primary"
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/targets/registers"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/internal/timing"

@@ -3,7 +3,7 @@ package raft
 import (
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
 	"github.com/torture-harness/torture/node"
 )
 

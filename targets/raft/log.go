@@ -3,8 +3,8 @@ package raft
 import (
 	"math"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // Log is a log on which the nodes of a cluster agree. Nodes of other targets use it to run a

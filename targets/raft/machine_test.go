@@ -5,9 +5,9 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // A snapshot keeps the spelling of JSON values.

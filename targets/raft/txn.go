@@ -3,7 +3,7 @@ package raft
 import (
 	"encoding/json"
 
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/internal/targets/kit"
 )
 
 // A correct node executes a transaction in one step, by kit.Objects.Do. This file has two other

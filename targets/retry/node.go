@@ -23,11 +23,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/dependency"
-	"github.com/torture-harness/torture/targets/kit"
-	"github.com/torture-harness/torture/targets/resilience"
+	"github.com/torture-harness/torture/targets/internal/dependency"
+	"github.com/torture-harness/torture/targets/internal/resilience"
 )
 
 // Messages is the codec of the messages between callers and the dependency.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/node/nodetest"
-	"github.com/torture-harness/torture/targets/dependency"
+	"github.com/torture-harness/torture/targets/internal/dependency"
 )
 
 // cast becomes the node of its declared role when it starts.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/resilience"
+	"github.com/torture-harness/torture/targets/internal/resilience"
 )
 
 // policyOf returns the policy that the flags describe. With --backoff fixed-steps, the delays

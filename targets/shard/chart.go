@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // chart is a map of the shards: it assigns each shard to an owner. Each new map has the

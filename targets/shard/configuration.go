@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // Members is the operation that asks a node for all current owners of shards, as far as

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/data/record"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // handover is an owner's progress from one map of the shards to the next. While keys are

@@ -3,8 +3,8 @@ package shard
 import (
 	"encoding/json"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // Keeper is the part of an owner that stores keys of ranges, and moves them to other owners.

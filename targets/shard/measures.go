@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/pattern/partition"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/targets"

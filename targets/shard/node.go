@@ -37,8 +37,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // tick is the interval of retransmissions, and of requests for a new map of the shards.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/kit"
 )
 
 // forgetAfter is the time after which a router gives up an operation, since its client no

@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 	"github.com/torture-harness/torture/targets/raft"
 )
 

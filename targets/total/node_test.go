@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/node/nodetest"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 var algorithm = nodetest.Algorithm{New: New, Messages: Messages, Roles: []string{"sequencer", "member"}, Flags: fixed}

@@ -3,9 +3,9 @@ package total
 import (
 	"slices"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/group"
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/targets/internal/group"
 )
 
 // outbox has the messages of a node's clients that the node has not delivered yet. They are

@@ -10,7 +10,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/nemesis"
 	"github.com/torture-harness/torture/targets"
-	"github.com/torture-harness/torture/targets/group"
+	"github.com/torture-harness/torture/targets/internal/group"
 	consensus "github.com/torture-harness/torture/targets/raft"
 )
 

@@ -3,9 +3,9 @@ package total
 import (
 	"time"
 
+	"github.com/torture-harness/torture/internal/targets/kit"
 	"github.com/torture-harness/torture/node"
-	"github.com/torture-harness/torture/targets/group"
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/targets/internal/group"
 	"github.com/torture-harness/torture/targets/raft"
 )
 

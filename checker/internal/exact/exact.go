@@ -6,7 +6,7 @@ import (
 	"maps"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/reason"
 )
 
 // Option is the option exact, for a struct of options to embed. The zero Option demands a proof.

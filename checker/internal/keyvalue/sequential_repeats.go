@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/polygraph"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/reason"
 )
 
 // judgeInterleavings decides a history in which values repeat. It returns the method, or "" if

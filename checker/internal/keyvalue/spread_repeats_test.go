@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // Nodes that never replicate are sequentially consistent, which proves the weaker models if values repeat.

@@ -1,6 +1,6 @@
 package spread
 
-import "github.com/torture-harness/torture/internal/data/catchup"
+import "github.com/torture-harness/torture/internal/histories/catchup"
 
 // A Finding is a reason why a history without anomalies is not valid. The zero value means that there is none.
 type Finding struct {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // A loss counts the acknowledged writes that the final reads of one node lack.

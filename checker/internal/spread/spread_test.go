@@ -7,7 +7,7 @@ import (
 
 	_ "github.com/torture-harness/torture/checker/internal/checkertest" // defines the flag -rounds
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/catchup"
+	"github.com/torture-harness/torture/internal/histories/catchup"
 )
 
 // A script builds a history of calls that do not overlap.

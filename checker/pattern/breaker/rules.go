@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/replies"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // A breaker is the state of one breaker since its process began.

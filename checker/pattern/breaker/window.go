@@ -3,7 +3,7 @@ package breaker
 import (
 	"time"
 
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // A window has the results that count for a closed breaker.

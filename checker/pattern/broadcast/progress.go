@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/progress"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // checkProgress reports each node that did not get a message in time from the nodes in contact

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/progress"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // copied is the number of updates that a node must be able to copy in the time Options.Progress.

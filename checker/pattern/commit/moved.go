@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/record"
-	"github.com/torture-harness/torture/internal/data/recordreader"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/histories/recordreader"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // A placement is a map that assigns ranges of keys to participants.

@@ -13,7 +13,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/exact"
 	"github.com/torture-harness/torture/checker/internal/option"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // Declarations returns the description of the checker crdt: its name, options and kinds

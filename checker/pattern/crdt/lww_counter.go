@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/checker"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // An lwwCounter is a counter whose total is a last-write-wins register. An add writes the total

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/number"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // A register has the parts that lwwRegister and mvRegister share.

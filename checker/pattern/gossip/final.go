@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // A finalVector is the answer of a replica to the client operation named final. It says

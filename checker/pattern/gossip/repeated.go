@@ -2,8 +2,8 @@ package gossip
 
 import (
 	"github.com/torture-harness/torture/checker/internal/causal"
-	"github.com/torture-harness/torture/internal/data/record"
-	"github.com/torture-harness/torture/internal/data/recordreader"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/histories/recordreader"
 )
 
 // An executor is a replica that applies requests forwarded by other nodes. It must not apply a

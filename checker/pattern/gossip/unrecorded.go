@@ -3,7 +3,7 @@ package gossip
 import (
 	"slices"
 
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // checkUnrecorded reports acknowledged writes without a dot whose value no replica has accepted for the

@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // A deletion has two answers of one replica that together prove that a value was deleted:

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/checker/internal/display"
-	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
 )
 
 // judgeDeliveries compares the reads downstream with the effects of the account.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/idempotent"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
 )
 
 // judgeEffects compares the attempts of the account with each other, and with the listings of its effects.

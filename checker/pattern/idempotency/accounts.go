@@ -10,9 +10,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/idempotent"
-	"github.com/torture-harness/torture/internal/judge/reason"
-	"github.com/torture-harness/torture/internal/judge/refusal"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/checker/refusal"
+	"github.com/torture-harness/torture/internal/histories/idempotent"
 )
 
 // The files account*.go judge the workload of real systems, whose effects are read by account.

@@ -10,9 +10,9 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/record"
-	"github.com/torture-harness/torture/internal/data/recordreader"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/histories/recordreader"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // history has what clients and nodes told, sorted by key.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // knowledge is the newest map that each node has shown to know. A node can forget its map,

@@ -15,9 +15,9 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/record"
-	"github.com/torture-harness/torture/internal/data/recordreader"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/histories/recordreader"
 )
 
 // extent is the set of positions that belong to a shard. The position of a key is its

@@ -1,7 +1,7 @@
 package partition
 
 import (
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // lostByMove reports, beside final keys that are wrong about key k, that the key has changed its

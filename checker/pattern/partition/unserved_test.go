@@ -12,7 +12,7 @@ import (
 	"github.com/torture-harness/torture/checker/internal/checkertest"
 	"github.com/torture-harness/torture/checker/internal/display"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/timeline"
 )
 
 // moving returns the history of two owners, a router and a node that keeps the map. Two shards move between the owners,

@@ -8,8 +8,8 @@ import (
 	"github.com/torture-harness/torture/checker/internal/records"
 	"github.com/torture-harness/torture/checker/internal/versions"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/histories/tally"
 	"github.com/torture-harness/torture/internal/base/jsontext"
+	"github.com/torture-harness/torture/internal/histories/tally"
 )
 
 // answers judges clients' answers by the times of their requests:

@@ -3,8 +3,8 @@ package primary
 import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/record"
-	"github.com/torture-harness/torture/internal/data/recordreader"
+	"github.com/torture-harness/torture/internal/histories/record"
+	"github.com/torture-harness/torture/internal/histories/recordreader"
 )
 
 // replicaKey is one key at one node, for comparing what the node served of it over time.

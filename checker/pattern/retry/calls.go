@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/checker/internal/records"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 )
 
 // A call has the attempts of one call so far. Indices of ops are -1 if there is no such op.

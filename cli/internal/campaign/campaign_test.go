@@ -14,12 +14,12 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/run/containers"
 	"github.com/torture-harness/torture/targets/all"
 )
 

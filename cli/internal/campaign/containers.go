@@ -8,10 +8,10 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/clusters"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/hunt/clusters"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/hunts/reduce"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/hunt/reduce"
+	"github.com/torture-harness/torture/internal/results/conduct"
 )
 
 // This file examines the new finds of a hunt in containers, after its search.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/judge/extent"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/checker/extent"
+	"github.com/torture-harness/torture/internal/run"
 )
 
 // warnOfAbsentServices warns of each entry of --known whose service no find of tr can have. Such an entry is no error,

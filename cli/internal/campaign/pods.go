@@ -14,12 +14,12 @@ import (
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/hunts/kube"
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/hunt/kube"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
 // Pods executes a Campaign as a Job of Kubernetes. Unlike an Executor, it takes whole shards: the hunt must

@@ -14,12 +14,12 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/upgrade"
-	"github.com/torture-harness/torture/internal/hunts/kube"
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/hunt/kube"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
 	"github.com/torture-harness/torture/internal/results/trust"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/system/upgrade"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/data/runname"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/histories/runname"
+	"github.com/torture-harness/torture/internal/hunt"
 )
 
 // equipForProgram adapts h to nodes that are processes of a user's program. Such a run may not repeat, so the

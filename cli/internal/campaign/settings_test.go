@@ -11,13 +11,13 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/blackbox/shipped/etcd"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/run/containers"
 	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/systems/etcd"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -8,10 +8,10 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/resources"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/targets"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/clusters"
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/run/hunt"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/clusters"
+	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/targets"
 )
 

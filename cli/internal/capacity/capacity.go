@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/resources"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
 )
 
 // rateMax replaces a higher rate, which stands for "no limit" and is not reached.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/workloads/workload"
+	"github.com/torture-harness/torture/internal/targets/workload"
 )
 
 var (

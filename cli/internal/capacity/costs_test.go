@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/workloads/workload"
+	"github.com/torture-harness/torture/internal/targets/workload"
 )
 
 func TestCostComesFromTheDeclaration(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/results/conduct"
 )
 
 // MadeUp matches the passwords of these tests. Each has another suffix, which names its place.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // spoolApplication answers only if its server and its worker see the same files. Their users differ, and

@@ -13,8 +13,8 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // TestContainerCompose runs a project of several files that knows nothing of torture.

@@ -13,9 +13,9 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/judge/symptom"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/checker/symptom"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/results/conduct"
 )
 
 // TestHuntsFindAMaskedDefect expects one hunt of ten minutes to report both defects of a store. The first crashes nodes

@@ -18,10 +18,10 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/registrytest"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // secretProject has a password in each place of a compose project. Its node logs all but the one in a mounted file.

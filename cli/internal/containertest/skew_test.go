@@ -10,7 +10,7 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/targets/all"
 )
 

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/internal/judge/failover"
+	"github.com/torture-harness/torture/internal/checker/failover"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // A pair is a primary with one replica.

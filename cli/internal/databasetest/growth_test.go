@@ -7,8 +7,8 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // The test counts bytes for each operation, so a slow machine only weakens it.

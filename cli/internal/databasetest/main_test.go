@@ -8,9 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/clitest/astorture"
+	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 )
 
 func TestMain(m *testing.M) { astorture.Main(m) }

@@ -14,9 +14,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/blackbox/database"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/worlds/database"
 )
 
 // field returns a number in the reply to INFO.

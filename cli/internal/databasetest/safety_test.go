@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/worlds/database/dburl"
 )
 
 var namespace = regexp.MustCompile(`torture_\d{14}`)

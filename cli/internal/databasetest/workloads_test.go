@@ -8,11 +8,11 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/planner"
+	"github.com/torture-harness/torture/internal/blackbox/database"
+	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	"github.com/torture-harness/torture/internal/worlds/database"
-	"github.com/torture-harness/torture/internal/worlds/database/dburl"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 func TestEachWorkloadIsValid(t *testing.T) {

@@ -19,10 +19,10 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/data/timeline"
+	"github.com/torture-harness/torture/internal/histories/timeline"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // A trace is a file in which harmless commands note that they have run.

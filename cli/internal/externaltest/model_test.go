@@ -8,9 +8,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // The depot's defect old-snapshot is snapshot isolation, so the model decides the verdict.

@@ -7,10 +7,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
-	systems "github.com/torture-harness/torture/systems/all"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/run/containers"
 	"github.com/torture-harness/torture/targets"
 )
 

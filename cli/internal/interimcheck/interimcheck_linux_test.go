@@ -10,7 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
 )
 
 // listening returns a setting in an empty directory, which adds its messages to said.

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/cli/internal/spec"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
 	"github.com/torture-harness/torture/targets"
 )
 

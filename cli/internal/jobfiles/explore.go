@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/torture-harness/torture/checker"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run/explore"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
-	"github.com/torture-harness/torture/run/explore"
 )
 
 // AddExploration adds the result of explore, as one test case. output is the text that the command

@@ -12,10 +12,10 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // foundMax is the number of failing seeds whose runs AddHunt reads, besides the examples of the groups. The

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
 func TestCaveatsOfAHunt(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/faults/drill"
-	"github.com/torture-harness/torture/internal/results/tracker"
+	"github.com/torture-harness/torture/internal/nemesis/drill"
+	"github.com/torture-harness/torture/internal/report/tracker"
 	"github.com/torture-harness/torture/report"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/base/nodename"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/faults/drill"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/nemesis/drill"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // AddRun adds the result of run, or of check for a run's directory. The commands in o must begin

@@ -6,9 +6,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/plural"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/run/explore"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/explore"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
 // AddSelftest adds the result of a selftest, with a test case for each planted bug. output is the

@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
+	"github.com/torture-harness/torture/internal/hunt"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
 // A selftest has a test case for each planted bug.

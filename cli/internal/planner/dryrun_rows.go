@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/torture-harness/torture/internal/worlds/treat"
+	"github.com/torture-harness/torture/internal/blackbox/compose"
+	"github.com/torture-harness/torture/internal/blackbox/treat"
 	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/system/compose"
 )
 
 // A dryRunRow describes a container, or a service that has none. It leaves out variables and files, which may be secret.

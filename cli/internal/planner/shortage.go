@@ -8,7 +8,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/capacity"
 	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/run"
 )
 
 // warnOfRunShortage calls warn if the run tr is likely to exhaust the memory or the disk.

@@ -11,7 +11,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/clitest/astorture"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/worlds/tracer"
+	"github.com/torture-harness/torture/internal/sim/tracer"
 )
 
 func TestMain(m *testing.M) { astorture.Main(m) }

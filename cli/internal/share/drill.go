@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/faults/drill"
+	"github.com/torture-harness/torture/internal/nemesis/drill"
 )
 
 // The functions of this file take the commands of a drill and their output out of the members of JSON that have them.

@@ -13,9 +13,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/faults/drill"
-	"github.com/torture-harness/torture/internal/worlds/envsecret"
+	"github.com/torture-harness/torture/internal/histories/secret"
+	"github.com/torture-harness/torture/internal/nemesis/drill"
+	"github.com/torture-harness/torture/internal/system/envsecret"
 )
 
 // The functions of this file mask JSON as text. So they keep all other members, which may be of an earlier format.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/runfile"
-	"github.com/torture-harness/torture/internal/data/trace"
-	"github.com/torture-harness/torture/internal/worlds/envsecret"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
+	"github.com/torture-harness/torture/internal/histories/trace"
+	"github.com/torture-harness/torture/internal/system/envsecret"
 )
 
 // ownFiles are the files in the directory of a run of torture's own nodes, besides drawings and the folders of nodes.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/output"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
-	"github.com/torture-harness/torture/internal/results/tracker"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/report/tracker"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 var (

@@ -17,9 +17,9 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // Sizes of the index.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/runfile"
-	"github.com/torture-harness/torture/internal/worlds/envsecret"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
+	"github.com/torture-harness/torture/internal/system/envsecret"
 )
 
 // Only on Linux can the server tell who connects, and a forwarded port hides that too. So it does not pass on the secrets of a run.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
 	"github.com/torture-harness/torture/internal/testaid/browser"
 	"github.com/torture-harness/torture/report"
-	"github.com/torture-harness/torture/run/hunt"
 )
 
 const markup = `<img src=x onerror="alert(1)">`

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/torture-harness/torture/internal/hunts/hunts"
+	"github.com/torture-harness/torture/internal/hunt/hunts"
 )
 
 // WorkersMax is the largest value of --workers.

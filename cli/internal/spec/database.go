@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/torture-harness/torture/checker/txn"
-	"github.com/torture-harness/torture/internal/data/variant"
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/internal/worlds/database/dburl"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/variant"
+	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/data/worldkind"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/secret"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
 )
 
 // Args returns the command line of s, without the program. Parsing it gives the same settings, and equal

@@ -10,9 +10,9 @@ import (
 
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/internal/base/plural"
-	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )
 

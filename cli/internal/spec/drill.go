@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/faults/drill"
-	"github.com/torture-harness/torture/internal/worlds/child"
+	"github.com/torture-harness/torture/internal/nemesis/drill"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/system/child"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/system"
 )
 

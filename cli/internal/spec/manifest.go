@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/faultkind"
-	"github.com/torture-harness/torture/internal/data/targetkind"
-	"github.com/torture-harness/torture/internal/faults/sequence"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/faultkind"
+	"github.com/torture-harness/torture/internal/histories/targetkind"
+	"github.com/torture-harness/torture/internal/nemesis/sequence"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/run"
 	"github.com/torture-harness/torture/targets"
 )
 

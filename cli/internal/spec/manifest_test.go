@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/runs/containers"
+	"github.com/torture-harness/torture/internal/run/containers"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -3,7 +3,7 @@ package spec
 import (
 	"maps"
 
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
 	"github.com/torture-harness/torture/targets"
 )
 

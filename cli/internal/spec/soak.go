@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/torture-harness/torture/internal/runs/external"
-	"github.com/torture-harness/torture/internal/workloads/registers"
-	"github.com/torture-harness/torture/internal/workloads/workload"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/run/external"
+	"github.com/torture-harness/torture/internal/targets/registers"
+	"github.com/torture-harness/torture/internal/targets/workload"
 )
 
 // This file has the settings for a system that already runs. A hunt there is a soak, and its runs are rounds.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/internal/data/worldkind"
+	"github.com/torture-harness/torture/internal/histories/worldkind"
 )
 
 func TestCommandsOfASoak(t *testing.T) {

@@ -10,15 +10,15 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/hunts/kube/pod"
-	"github.com/torture-harness/torture/internal/runs/containers"
-	"github.com/torture-harness/torture/internal/runs/hunted"
-	"github.com/torture-harness/torture/internal/worlds/database/dburl"
-	"github.com/torture-harness/torture/internal/worlds/database/drivers"
-	"github.com/torture-harness/torture/internal/worlds/outside"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/compose"
+	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
+	"github.com/torture-harness/torture/internal/blackbox/database/drivers"
+	"github.com/torture-harness/torture/internal/blackbox/outside"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/run/containers"
+	"github.com/torture-harness/torture/internal/run/hunted"
 	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/system/compose"
 	"github.com/torture-harness/torture/targets"
 )
 

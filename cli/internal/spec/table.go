@@ -7,8 +7,8 @@ import (
 	"time"
 
 	gen "github.com/torture-harness/torture/generators"
-	"github.com/torture-harness/torture/internal/faults/sequence"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/nemesis/sequence"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/system"
 )
 

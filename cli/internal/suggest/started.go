@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/torture-harness/torture/run/conduct"
+	"github.com/torture-harness/torture/internal/results/conduct"
 )
 
 // byGoRun matches the path of a program that go run started, from a temporary directory or

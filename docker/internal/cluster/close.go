@@ -195,7 +195,7 @@ type leftoverError struct{ error }
 
 func (e leftoverError) Unwrap() error { return e.error }
 
-// Left returns true. Package run/conduct recognizes the error by this method, without
+// Left returns true. Package internal/results/conduct recognizes the error by this method, without
 // importing this package.
 func (leftoverError) Left() bool { return true }
 
@@ -205,5 +205,5 @@ type unfinishedError struct{ error }
 
 func (e unfinishedError) Unwrap() error { return e.error }
 
-// Left returns false. Package run/conduct keeps the verdict of a run after an error with this method.
+// Left returns false. Package internal/results/conduct keeps the verdict of a run after an error with this method.
 func (unfinishedError) Left() bool { return false }

@@ -21,9 +21,9 @@ import (
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/runclock"
-	"github.com/torture-harness/torture/internal/worlds/clients"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/clients"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/fake"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 )
 
 // faultless is the Supervisor of a cluster without faults.

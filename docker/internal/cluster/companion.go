@@ -15,7 +15,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -7,8 +7,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/nemesis/ledger"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/nemesis/ledger"
 	"github.com/torture-harness/torture/node"
 	"github.com/torture-harness/torture/system"
 )

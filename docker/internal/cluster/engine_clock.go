@@ -8,10 +8,10 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 )
 
 // jumpMin is the smallest jump of the engine's time of day that torture reports.

@@ -12,11 +12,11 @@ import (
 	"go.uber.org/zap/zapcore"
 	"go.uber.org/zap/zaptest/observer"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/docker/internal/control"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
-	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 )
 
 // The run's loop passes on an operation without the timestamp that it has recorded.

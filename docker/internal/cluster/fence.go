@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/docker/internal/control"
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/internal/worlds/egress"
+	"github.com/torture-harness/torture/internal/blackbox/egress"
 )
 
 // fences keep the containers from the host and from other machines. A fence consists of firewall rules in a container's

@@ -20,7 +20,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 
 	"github.com/torture-harness/torture/docker/internal/engine"
-	"github.com/torture-harness/torture/internal/worlds/fileowner"
+	"github.com/torture-harness/torture/internal/blackbox/fileowner"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/torture-harness/torture/internal/worlds/fileowner"
+	"github.com/torture-harness/torture/internal/blackbox/fileowner"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/torture-harness/torture/docker/internal/parallel"
-	"github.com/torture-harness/torture/internal/data/crashpoint"
+	"github.com/torture-harness/torture/internal/histories/crashpoint"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/worlds/clients"
+	"github.com/torture-harness/torture/internal/blackbox/clients"
 )
 
 // newClients returns the clients of a foreign system. For torture's own nodes the group stays empty.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/internal/base/ansi"
-	"github.com/torture-harness/torture/internal/data/logevent"
+	"github.com/torture-harness/torture/internal/histories/logevent"
 )
 
 // eventsMax limits the records of one event at one node.

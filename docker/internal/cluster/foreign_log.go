@@ -11,8 +11,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/ansi"
-	"github.com/torture-harness/torture/internal/data/logmark"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
+	"github.com/torture-harness/torture/internal/histories/logmark"
 )
 
 const (

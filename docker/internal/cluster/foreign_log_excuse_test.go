@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/checker/health"
-	"github.com/torture-harness/torture/internal/data/logmark"
+	"github.com/torture-harness/torture/internal/histories/logmark"
 )
 
 func TestOnlyLinesUnderAFailingDiskAreExcused(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/histories/replica"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/torture-harness/torture/docker/internal/engine"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/diskfault"
+	"github.com/torture-harness/torture/internal/histories/diskfault"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/docker/docker/api/types"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 )
 
 func TestCancelledRequestKeepsTheConnection(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/overload"
+	"github.com/torture-harness/torture/internal/checker/overload"
 )
 
 // The load that one agent measures is recorded for the whole cluster, with the longer of its wait and that of this process.

@@ -10,8 +10,8 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/host/wire"
 	"github.com/torture-harness/torture/node"
 )
 

@@ -12,10 +12,10 @@ import (
 	cerrdefs "github.com/containerd/errdefs"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/docker/internal/engine"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/host/wire"
 )
 
 // diskMax limits how many bytes of a node's volume are saved in the run's directory.

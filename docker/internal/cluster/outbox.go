@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/runclock"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 )
 
 // An Outbox is a queue of completions and records, from which the run's loop takes them.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/docker/go-connections/nat"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 )
 
 // Ports are published only at addresses that torture may use to reach them.

@@ -9,10 +9,10 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/host/wire"
 )
 
 // A recordKeeper saves the records of a node in nodes/NODE/records.jsonl as they arrive.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/docker/docker/client"
 
-	"github.com/torture-harness/torture/internal/worlds/clients"
+	"github.com/torture-harness/torture/internal/blackbox/clients"
 )
 
 // watchDials ends the run with an error if t cannot connect because this process lacks a

@@ -9,8 +9,8 @@ import (
 	"github.com/torture-harness/torture/docker/internal/tcpfault"
 	"github.com/torture-harness/torture/docker/internal/vdso"
 	"github.com/torture-harness/torture/docker/internal/volatile"
-	"github.com/torture-harness/torture/internal/data/runclock"
-	"github.com/torture-harness/torture/internal/worlds/egress"
+	"github.com/torture-harness/torture/internal/blackbox/egress"
+	"github.com/torture-harness/torture/internal/histories/runclock"
 )
 
 // Version changes with the requests and with the rules of disks. A run refuses an agent of another version,

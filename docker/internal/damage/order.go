@@ -2,7 +2,7 @@
 // the node's data directories, and follows no symbolic link.
 package damage
 
-import "github.com/torture-harness/torture/internal/data/corruption"
+import "github.com/torture-harness/torture/internal/histories/corruption"
 
 // A Dir is a data directory.
 type Dir struct {

@@ -16,7 +16,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/docker/client"
 
-	"github.com/torture-harness/torture/docker/images"
+	"github.com/torture-harness/torture/docker/internal/images"
 	"github.com/torture-harness/torture/docker/internal/parallel"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/docker/docker/client"
 	"go.uber.org/zap"
 
-	"github.com/torture-harness/torture/internal/worlds/pinned"
+	"github.com/torture-harness/torture/internal/blackbox/pinned"
 	"github.com/torture-harness/torture/system"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/client"
 
-	"github.com/torture-harness/torture/host/wire"
+	"github.com/torture-harness/torture/docker/internal/host/wire"
 )
 
 // oomEventWait limits the wait for an OOM event that follows the exit. On a busy machine, such an event is about 0.1 s late.

@@ -15,10 +15,10 @@ import (
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/go-connections/nat"
 
-	"github.com/torture-harness/torture/docker/images"
 	"github.com/torture-harness/torture/docker/internal/debian"
+	"github.com/torture-harness/torture/docker/internal/images"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/worlds/pinned"
+	"github.com/torture-harness/torture/internal/blackbox/pinned"
 	"github.com/torture-harness/torture/system"
 )
 

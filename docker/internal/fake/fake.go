@@ -15,7 +15,7 @@ import (
 	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/pkg/stdcopy"
 
-	"github.com/torture-harness/torture/docker/agent"
+	"github.com/torture-harness/torture/docker/internal/agent"
 	"github.com/torture-harness/torture/histories"
 )
 

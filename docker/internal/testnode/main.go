@@ -13,9 +13,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/torture-harness/torture/docker/agent"
-	"github.com/torture-harness/torture/host"
-	"github.com/torture-harness/torture/internal/worlds/relay"
+	"github.com/torture-harness/torture/docker/internal/agent"
+	"github.com/torture-harness/torture/docker/internal/host"
+	"github.com/torture-harness/torture/internal/blackbox/relay"
 	"github.com/torture-harness/torture/node"
 )
 

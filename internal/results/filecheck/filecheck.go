@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/results/shapes"
-	"github.com/torture-harness/torture/internal/runs/verdict"
+	"github.com/torture-harness/torture/internal/run/verdict"
 	"github.com/torture-harness/torture/report"
 	"github.com/torture-harness/torture/system"
 )

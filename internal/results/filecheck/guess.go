@@ -14,8 +14,8 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/shell"
+	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/results/shapes"
-	"github.com/torture-harness/torture/run/conduct"
 )
 
 // Guess says which checker was chosen for a file without --checker.

@@ -15,7 +15,7 @@ import (
 	"github.com/torture-harness/torture/checker/txn"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/targets"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/runs/ownwork"
+	"github.com/torture-harness/torture/internal/run/ownwork"
 )
 
 // readForProgram reads a file for the program that --judge names. failed gets that program's error.

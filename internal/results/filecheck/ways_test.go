@@ -18,11 +18,11 @@ import (
 	"github.com/torture-harness/torture/histories/edn"
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/internal/results/classify"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
 	"github.com/torture-harness/torture/internal/testaid/short"
-	systems "github.com/torture-harness/torture/systems/all"
 )
 
 var (

@@ -9,8 +9,8 @@ import (
 
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/base/runfile"
-	"github.com/torture-harness/torture/internal/data/trace"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/trace"
 )
 
 // Around returns the directory of the run that is or contains path, or "" if there is none. path must

@@ -6,7 +6,7 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // adapted is a history in the terms of a checker. Its ops have the indices of the original ones.

@@ -9,7 +9,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // trialsMax is the number of fields that are tried in one role. Each trial is a whole check.

@@ -16,10 +16,10 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/meaning"
-	"github.com/torture-harness/torture/internal/judge/probe"
-	"github.com/torture-harness/torture/internal/judge/reason"
-	"github.com/torture-harness/torture/internal/workloads/workload"
+	"github.com/torture-harness/torture/internal/checker/probe"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/histories/meaning"
+	"github.com/torture-harness/torture/internal/targets/workload"
 )
 
 // Guard is a checker that calls another one, and returns its verdict only if it has understood

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // doubtTuples returns why the pairs in a register may be [key value] tuples, or "". Their first

@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // lockNames says under which names the calls on a lock have their tokens and owners.

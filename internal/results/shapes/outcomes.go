@@ -7,7 +7,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
-	"github.com/torture-harness/torture/internal/data/meaning"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // doubtOutcomes returns why the verdict may rest on updates of the type ok that had no effect, or "".

@@ -11,9 +11,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/data/meaning"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	runs "github.com/torture-harness/torture/internal/workloads/registers"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/meaning"
+	runs "github.com/torture-harness/torture/internal/targets/registers"
 )
 
 // InitOption returns the option init with the value that the registers of h evidently begin with,

@@ -9,9 +9,9 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/base/jsontext"
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/data/meaning"
-	"github.com/torture-harness/torture/internal/judge/kinds"
-	"github.com/torture-harness/torture/internal/judge/reason"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/checker/reason"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // sighting is a value of an object, with the op that has it.

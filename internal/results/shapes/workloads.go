@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/checker/all"
-	"github.com/torture-harness/torture/internal/data/meaning"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
+	"github.com/torture-harness/torture/internal/histories/meaning"
 )
 
 // workloadOf returns the operations that a checker expects. ok is false if it declares none.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/torture-harness/torture/checker/all"
 	"github.com/torture-harness/torture/checker/linear"
-	"github.com/torture-harness/torture/internal/judge/kinds"
+	"github.com/torture-harness/torture/internal/checker/kinds"
 )
 
 // A checker without a workload would pass a file of which it skipped any part.
@@ -24,7 +24,7 @@ func TestEveryCheckerOfClientsHasAWorkload(t *testing.T) {
 	}
 	for _, c := range choices {
 		if _, ok := workloadOf(c); !ok {
-			t.Errorf("%v declares no operations in internal/judge/kinds", c)
+			t.Errorf("%v declares no operations in internal/checker/kinds", c)
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/targetkind"
-	"github.com/torture-harness/torture/internal/worlds/database/dburl"
-	"github.com/torture-harness/torture/internal/worlds/programs"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
+	"github.com/torture-harness/torture/internal/histories/targetkind"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/sim/programs"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/internal/base/shell"
-	"github.com/torture-harness/torture/internal/data/secret"
+	"github.com/torture-harness/torture/internal/histories/secret"
 	"github.com/torture-harness/torture/report"
 )
 

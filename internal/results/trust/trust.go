@@ -15,9 +15,9 @@ import (
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/data/secret"
-	"github.com/torture-harness/torture/internal/worlds/realsystem"
-	"github.com/torture-harness/torture/run"
+	"github.com/torture-harness/torture/internal/blackbox/realsystem"
+	"github.com/torture-harness/torture/internal/histories/secret"
+	"github.com/torture-harness/torture/internal/run"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )

@@ -99,8 +99,8 @@ func newFixture(t *testing.T) *fixture {
 	f.write("repo/histories/golden/late.jsonl", `{"checker":"answers","opts":{"nodes":["n1"]}}`+"\n{}\n")
 	f.write("repo/cli/testdata/old/run.json", "released")
 	f.write("repo/cli/testdata/old/result.json", "original")
-	f.write("repo/systems/etcd/testdata/stale.jsonl.zst", "finding")
-	f.write("repo/systems/etcd/testdata/stale-control.jsonl.zst", "control")
+	f.write("repo/internal/blackbox/shipped/etcd/testdata/stale.jsonl.zst", "finding")
+	f.write("repo/internal/blackbox/shipped/etcd/testdata/stale-control.jsonl.zst", "control")
 	f.write("kept/a/b/run.json", "kept")
 	f.base, f.next = "base", "next"
 	f.plant(f.base, "")

@@ -180,7 +180,7 @@ func findingCases(ctx context.Context, root string, base build) (cases []testCas
 			}
 			cases = append(cases, testCase{
 				name: "finding/" + f.System + "/" + name, args: []string{"check", runCopy, "--json"},
-				source: filepath.Join(root, "systems", f.System, "testdata", name+".jsonl.zst"), copyAs: runCopy + "/history.jsonl.zst",
+				source: filepath.Join(root, "internal/blackbox/shipped", f.System, "testdata", name+".jsonl.zst"), copyAs: runCopy + "/history.jsonl.zst",
 				written: map[string]string{runCopy + "/run.json": string(manifest), runCopy + "/result.json": `{"version":1,"state":"complete"}`},
 			})
 		}

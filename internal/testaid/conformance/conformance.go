@@ -1,5 +1,5 @@
 // Package conformance holds the implementations of a node's effects and disk to the same rules:
-// sim, run/explore, node/nodetest and host. Each of them passes a World to Run in its
+// sim, internal/run/explore, node/nodetest and host. Each of them passes a World to Run in its
 // TestConformance. Only tests import this package.
 //
 // The tables in rules.go have the rules. A World only starts nodes, passes events to them and

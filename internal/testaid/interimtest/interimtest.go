@@ -7,9 +7,9 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/runs/interim"
+	"github.com/torture-harness/torture/internal/run"
+	"github.com/torture-harness/torture/internal/run/interim"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
-	"github.com/torture-harness/torture/run"
 )
 
 // NoFalseAlarm fails the test if a prefix of h shows a violation, although the verdict of all of h is not invalid.

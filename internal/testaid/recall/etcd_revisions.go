@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/replica"
+	"github.com/torture-harness/torture/internal/histories/replica"
 )
 
 // revisionKinds are the anomalies of members that disagree on revisions.

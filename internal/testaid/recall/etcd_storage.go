@@ -10,8 +10,8 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/replica"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
+	"github.com/torture-harness/torture/internal/histories/replica"
 	"github.com/torture-harness/torture/nemesis"
 )
 

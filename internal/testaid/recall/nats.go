@@ -8,7 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/data/corruption"
+	"github.com/torture-harness/torture/internal/histories/corruption"
 )
 
 var nats = subject{

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/judge/fact"
+	"github.com/torture-harness/torture/internal/checker/fact"
 	"github.com/torture-harness/torture/nemesis"
 )
 

@@ -78,7 +78,7 @@ func TestRecordedFindings(t *testing.T) {
 		{"early-progress", "watch", "15220", "15220"},
 		{"early-progress-control", "watch", "", ""},
 	} {
-		h, _, err := store.ReadFile("../../../systems/etcd/testdata/"+test.name+".jsonl.zst", histories.ReadOptions{})
+		h, _, err := store.ReadFile("../../../internal/blackbox/shipped/etcd/testdata/"+test.name+".jsonl.zst", histories.ReadOptions{})
 		must(t, err)
 		r := &run{manifest: store.Manifest{Nodes: 3, Workload: test.workload}, history: h, result: checkers[test.workload].Check(t.Context(), h)}
 		wantBugs(t, test.name+" without faults", r, test.withoutFaults)

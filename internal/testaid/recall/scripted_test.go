@@ -10,7 +10,7 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/worlds/runlog"
+	"github.com/torture-harness/torture/internal/blackbox/runlog"
 	"github.com/torture-harness/torture/nemesis"
 )
 

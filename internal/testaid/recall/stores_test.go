@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/checker/health"
 	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/internal/blackbox/compose"
 	"github.com/torture-harness/torture/nemesis"
-	"github.com/torture-harness/torture/system/compose"
 )
 
 // servedReleases returns the releases whose servers are in serversModule.

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/internal/targets/kit"
 )
 
 // Objects are kit.Objects, except that Apply changes the values of Lists instead of replacing

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/torture-harness/torture/targets/kit"
+	"github.com/torture-harness/torture/internal/targets/kit"
 )
 
 func TestResultsAreThoseOfPlainObjectsAndStay(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/torture-harness/torture/cli"
 	"github.com/torture-harness/torture/cli/internal/clitest"
+	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	_ "github.com/torture-harness/torture/internal/testaid/testgc"
-	systems "github.com/torture-harness/torture/systems/all"
 	"github.com/torture-harness/torture/targets/all"
 )
 

@@ -1,9 +1,0 @@
-//go:build linux
-
-package agent
-
-import "github.com/torture-harness/torture/internal/data/runclock"
-
-// monotonic returns the time of the kernel's monotonic clock in ns. All containers of a
-// machine share this clock, so agents can measure one-way delays.
-func monotonic() int64 { return runclock.Monotonic() }
