@@ -203,6 +203,9 @@ func TestFlagsExist(t *testing.T) {
 		known[m[1]] = true
 	}
 	for _, file := range documents(t) {
+		if filepath.Base(file) == "CHANGELOG.md" { // it names the flags that are gone
+			continue
+		}
 		text := strings.ReplaceAll(clitest.Read(t, file), "systemctl --user", "") // not a command of torture
 		for _, m := range regexp.MustCompile("(?m)[ `]--([a-z][a-z-]+)").FindAllStringSubmatch(text, -1) {
 			if !known[m[1]] {

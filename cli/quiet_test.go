@@ -35,7 +35,7 @@ func TestQuiet(t *testing.T) {
 	if drawn, _ := quiet("--swarm"); drawn == 0 {
 		t.Error("seed 4 draws no quiet time: take another seed")
 	}
-	if none, _ := quiet("--swarm", "--quiet", "0"); none != 0 { // by its former name
+	if none, _ := quiet("--swarm", "--quiet-time", "0"); none != 0 {
 		t.Errorf("--quiet-time 0: the seed draws %v", none)
 	}
 	do(t, "hunt", "total", "--nemesis", "none", "--time-limit", "100ms", "--quiet-time", "0", "--seeds", "1", "--store", t.TempDir()).Want(t, exitVacuous, "torture run total", " --quiet-time 0s ")

@@ -78,11 +78,11 @@ func TestEveryRepeatedFlag(t *testing.T) {
 }
 
 func TestRepeatedSettings(t *testing.T) {
-	ofPod := pod.Spec{Args: strings.Fields("hunt idempotency --store seed"), Shards: 2, Store: "runs"}.ShardArgs(1)
+	ofPod := pod.Spec{Args: strings.Fields("hunt idempotency --replies memory"), Shards: 2, Store: "runs"}.ShardArgs(1)
 	for line, want := range map[string][]string{
 		"run raft --time-limit 60s --time-limit 1m":                 nil,
 		"run raft --seed 1 --seed 2 --seed 2 --seed 3 --seed 1":     {"--seed 2", "--seed 3"},
-		"run raft --targets n1 --aim n2":                            {"--aim n1"},
+		"run raft --aim n1 --aim n2":                            {"--aim n1"},
 		"run raft --json --json=false":                              {"--json"},
 		"run --image i -- --seed 1 --seed 2":                        nil,
 		"run --image i --env A=1 --env B=2 --env A=3":               {"--env A=1"},

@@ -116,23 +116,6 @@ func TestEveryFlagReachesChildrenAndPods(t *testing.T) {
 	}
 }
 
-// --store is also the former name of idempotency's --replies.
-func TestPodsGetTheModeOfTheirHunt(t *testing.T) {
-	target, _ := all.Targets().Named("idempotency")
-	for flags, want := range map[string][2]string{
-		"--store none":             {"none", "runs"},
-		"--replies none":           {"none", "runs"},
-		"--store none --store out": {"none", "out"},
-		"--store ./none":           {"", "none"},
-	} {
-		s, _ := parse(t, target, strings.Fields("hunt idempotency --on kubernetes "+flags)...)
-		s, _ = parse(t, target, inPod(t, s)...)
-		if got := [2]string{s.Modes["replies"], filepath.Clean(s.Common.Store)}; got != want {
-			t.Errorf("%s: a pod has the mode and the store %q, want %q", flags, got, want)
-		}
-	}
-}
-
 func TestChildrenGetTargetFlagsWithNamesOfHunt(t *testing.T) {
 	target, _ := all.Targets().Named("total")
 	for _, name := range []string{"shard", "known"} {
@@ -148,7 +131,7 @@ func TestIdentityIgnoresOrderAndSpelling(t *testing.T) {
 	const want = "--world docker --aim one --client c --image store --rate 30 --time-limit 12s -- -defect no-disk"
 	for _, flags := range []string{
 		"--image store --client c --rate 30 --time-limit 12s --aim one --shard 1/2",
-		"--shard 2/2 --targets one --time-limit=12000ms --rate 5 --rate 3e1 --client c --image store --steady=false",
+		"--shard 2/2 --aim one --time-limit=12000ms --rate 5 --rate 3e1 --client c --image store --steady=false",
 	} {
 		if s, _ := parse(t, spec.OwnSystem(), strings.Fields("hunt "+flags+" -- -defect no-disk")...); s.Identity() != want {
 			t.Errorf("%s has the identity %s", flags, s.Identity())

@@ -81,28 +81,6 @@ func TestShippedFlagsHaveOwnNames(t *testing.T) {
 	}
 }
 
-// A misspelt mode does not become the folder of the runs, and every folder can still be named.
-func TestMisspeltMode(t *testing.T) {
-	t.Chdir(t.TempDir())
-	run := func(flags string) clitest.Result {
-		return do(t, strings.Fields("run idempotency --world sim --nemesis none --time-limit 100ms --rate 1 --seed 1 "+flags)...)
-	}
-	for word, meant := range map[string]string{"atomc": "atomic", "ATOMIC": "atomic", "sede": "memory", "memory": "memory", "non": "none"} {
-		run("--store "+word).Want(t, exitUsage, "did you mean --replies "+meant+"?", "--store ./"+word)
-	}
-	do(t, "hunt", "idempotency", "--store", "atomc").Want(t, exitUsage, "--replies atomic")
-	do(t, "run", "retry", "--schedule", "exponentail").Want(t, exitUsage, "--backoff exponential")
-	do(t, "hunt", "retry", "--schedule", "sed").Want(t, exitUsage, "its name is now --backoff: want one of exponential, fixed-steps")
-	if left, err := os.ReadDir("."); err != nil || len(left) > 0 {
-		t.Errorf("refused commands have left %v, %v", left, err)
-	}
-	for folder, flags := range map[string]string{"s": "--store s", "atomc": "--store ./atomc", "seeds": "--store seeds --replies none"} {
-		run(flags).Want(t, exitVacuous)
-		clitest.OnlyRun(t, folder)
-	}
-	run("--store atomc").Want(t, exitVacuous, "note: --store atomc names a path")
-}
-
 // The flags of a user's target keep their names, even if hunt has newer ones with those names.
 func TestTargetKeepsItsFlagNames(t *testing.T) {
 	target, _ := all.Targets().Named("total")

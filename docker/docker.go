@@ -7,7 +7,7 @@
 // Containers, networks and volumes also have a label with the run's id. Close removes
 // these. If torture was killed, Clean removes them.
 //
-// This package is part of torture's implementation, and is not meant for users.
+// Users may call Available. The other names serve the command, and may change in any release.
 package docker
 
 import (

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -16,46 +17,72 @@ import (
 	"github.com/torture-harness/torture/internal/testaid/apilist"
 )
 
-var rewrite = flag.Bool("rewrite", false, "add new exported names to "+apiList)
+var rewrite = flag.Bool("rewrite", false, "complete "+apiList+", and write the map of rooms")
 
 const apiList = "internal/repotest/testdata/api.txt"
 
-// TestAPI compares the exported API with its checked-in list. -rewrite adds lines to the
-// list, and never removes one.
+// TestAPI compares the promised API with its checked-in list. A promise covers the fields and methods of a name, and the
+// names that these expose. To promise a further name, add it as a line, and pass -rewrite. That flag ends no promise.
 func TestAPI(t *testing.T) {
 	inRoot(t)
 	if runtime.GOOS != "linux" {
 		t.Skip(apiList + " describes the API on Linux")
 	}
-	saved, err := os.ReadFile(apiList)
-	if err != nil {
-		t.Fatal(err)
-	}
-	promised := strings.FieldsFunc(string(saved), func(r rune) bool { return r == '\n' || r == '\r' })
-	present := apilist.Lines(strings.TrimSuffix(module, "/"), importable(t))
-
-	if gone := without(promised, present); len(gone) > 0 {
+	listed := strings.FieldsFunc(text(t, apiList), func(r rune) bool { return r == '\n' || r == '\r' })
+	present := linesOfNames(apilist.Lines(strings.TrimSuffix(module, "/"), importable(t)), promisedNames(t))
+	gone := slices.DeleteFunc(without(listed, present), func(line string) bool {
+		return *rewrite && slices.ContainsFunc(present, func(other string) bool { return strings.HasPrefix(other, line+" ") })
+	})
+	added := without(present, listed)
+	switch {
+	case len(gone) > 0:
 		t.Errorf("this API was removed or changed, which breaks the programs of others:\n%s\n"+
-			"Keep it, with an alias or a Deprecated function. If no release had it, or if such programs still compile, delete its lines from %s", strings.Join(gone, "\n"), apiList)
-	}
-	added := without(present, promised)
-	if *rewrite {
-		all := slices.Sorted(slices.Values(append(promised, added...)))
-		if err := os.WriteFile(apiList, []byte(strings.Join(all, "\n")+"\n"), 0o644); err != nil {
+			"If users gain by that, give CHANGELOG.md the step, and delete these lines from %s", strings.Join(gone, "\n"), apiList)
+	case *rewrite:
+		err := os.WriteFile(apiList, []byte(strings.Join(present, "\n")+"\n"), 0o644)
+		if err != nil {
 			t.Fatal(err)
 		}
-	} else if len(added) > 0 {
-		t.Errorf("this API is new, and will have to stay for ever:\n%s\n"+
-			"If it cannot be unexported or internal, add it to %s: go test ./internal/repotest -run TestAPI -rewrite", strings.Join(added, "\n"), apiList)
+	case len(added) > 0:
+		t.Errorf("promised names expose this new API:\n%s\n"+
+			"If it cannot be unexported, add it to %s: go test ./internal/repotest -run TestAPI -rewrite", strings.Join(added, "\n"), apiList)
 	}
 }
 
-// Users can name each type in the exported API, so that they can declare a variable or a function with it.
+// topLevelName matches a name with its package, such as checker/linear.Model.
+var topLevelName = regexp.MustCompile(`[a-z][\w/]*\.[A-Z]\w*`)
+
+// promisedNames returns the top-level names in apiList.
+func promisedNames(t *testing.T) map[string]bool {
+	names := map[string]bool{}
+	for line := range strings.Lines(text(t, apiList)) {
+		names[topLevelName.FindString(line)] = true
+	}
+	return names
+}
+
+// linesOfNames returns those lines of an API that describe the names, or a name that such a line mentions.
+func linesOfNames(all []string, names map[string]bool) []string {
+	lines := slices.DeleteFunc(slices.Clone(all), func(line string) bool { return !names[topLevelName.FindString(line)] })
+	known := len(names)
+	for _, name := range topLevelName.FindAllString(strings.Join(lines, "\n"), -1) {
+		names[name] = true
+	}
+	if len(names) == known {
+		return lines
+	}
+	return linesOfNames(all, names)
+}
+
+// Users can name each type in the promised API, so that they can declare a variable or a function with it.
 func TestAPILeaksNoType(t *testing.T) {
 	inRoot(t)
-	if leaks := apilist.Leaks(strings.TrimSuffix(module, "/"), importable(t)); len(leaks) > 0 {
-		t.Errorf("the exported API has these types, which other modules cannot name:\n%s\n"+
-			"Unexport what uses them. If a release had that, add an alias such as checker.Reason", strings.Join(leaks, "\n"))
+	promised, all := promisedNames(t), importable(t)
+	lines := strings.Join(linesOfNames(apilist.Lines(strings.TrimSuffix(module, "/"), all), promised), "\n")
+	for _, hidden := range apilist.Leaks(strings.TrimSuffix(module, "/"), all) {
+		if regexp.MustCompile(regexp.QuoteMeta(hidden) + `\b`).MatchString(lines) {
+			t.Errorf("the promised API has the type %s, which other modules cannot name. Unexport what uses it, or add an alias such as checker.Reason", hidden)
+		}
 	}
 }
 

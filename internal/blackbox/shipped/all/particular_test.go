@@ -130,14 +130,3 @@ func TestInventedFinalReadOfAWatchedKey(t *testing.T) {
 		t.Error(o)
 	}
 }
-
-func TestPermitOfNonlinearizableCoversUnwrittenValues(t *testing.T) {
-	s := subjectOf(anySystem(), "register", "", 1)
-	if o := s.run(t, behaviour{misreads: true}); !o.has("unexpected") || o.has("nonlinearizable") {
-		t.Errorf("without a permit: %v", o)
-	}
-	s.target.Permits = []targets.Permit{{Anomaly: "nonlinearizable"}}
-	if o := s.run(t, behaviour{misreads: true}); o.Verdict != checker.Valid || len(o.Permitted) == 0 {
-		t.Errorf("with a permit: %v", o)
-	}
-}

@@ -1,0 +1,29 @@
+package object_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"strings"
+
+	"github.com/torture-harness/torture/checker/object"
+	"github.com/torture-harness/torture/histories"
+	"github.com/torture-harness/torture/histories/store"
+)
+
+// The final read lacks an acknowledged element.
+func ExampleSet() {
+	const events = `
+{"process":0,"type":"invoke","f":"add","value":1}
+{"process":0,"type":"ok","f":"add","value":1}
+{"process":1,"type":"invoke","f":"read"}
+{"process":1,"type":"ok","f":"read","value":[]}
+`
+	h, _, err := store.Read(strings.NewReader(events), "events.jsonl", histories.ReadOptions{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	result := object.Set().Check(context.Background(), h)
+	fmt.Println(result.Verdict, result.Anomalies[0].Kind)
+	// Output: invalid lost
+}
