@@ -1,4 +1,4 @@
-// Package externaltest tests runs and soaks of a system that already runs (--at), on loopback.
+// Package externaltest tests runs and soaks of a system that already runs (--at), on loopback. The built-in clients meet real servers.
 package externaltest
 
 import (

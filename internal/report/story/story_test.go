@@ -20,7 +20,6 @@ import (
 	"github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/store"
-	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/internal/checker/kinds"
 	"github.com/torture-harness/torture/internal/checker/recovery"
 	"github.com/torture-harness/torture/internal/targets/maelstrom"
@@ -33,7 +32,7 @@ import (
 // Each anomaly that this module can report is explained with a rule, whichever checker, target or
 // system it belongs to. The list of kinds has none that no checker reports.
 func TestEveryKindIsExplainedWithItsRule(t *testing.T) {
-	shipped := targets.Catalogue(slices.Concat(all.Targets(), systems.Systems(), []targets.Target{maelstrom.Target()}))
+	shipped := targets.Catalogue(slices.Concat(all.Targets(), []targets.Target{maelstrom.Target()}))
 	var reporting []string
 	for _, d := range shipped.Checkers() {
 		if !slices.Equal(d.Kinds, kinds.Names(d.Name)) {

@@ -18,7 +18,6 @@ import (
 	"github.com/torture-harness/torture/histories/edn"
 	"github.com/torture-harness/torture/histories/jsonl"
 	"github.com/torture-harness/torture/histories/store"
-	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/internal/results/classify"
 	"github.com/torture-harness/torture/internal/results/shapes"
 	"github.com/torture-harness/torture/internal/testaid/lawtest"
@@ -100,7 +99,7 @@ func storeQuestions() map[string][]question {
 func TestOneAnswer(t *testing.T) {
 	short.Skip(t, "random histories in every format")
 	golden, stores := goldenQuestions(t), storeQuestions()
-	known := systems.Systems().Checkers()
+	known := all.Checkers()
 	for _, name := range known.Names() {
 		t.Run(name, func(t *testing.T) {
 			questions := slices.Concat(golden[name], stores[name])

@@ -10,7 +10,6 @@ import (
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/run"
-	"github.com/torture-harness/torture/internal/run/external"
 	"github.com/torture-harness/torture/internal/run/hunted"
 )
 
@@ -70,8 +69,8 @@ func TestViolationAfterTheEndIsDropped(t *testing.T) {
 }
 
 func TestSuits(t *testing.T) {
-	long := &run.Trial{Place: external.Place(), Manifest: store.Manifest{TimeLimit: time.Hour}}
-	short := &run.Trial{Place: external.Place(), Manifest: store.Manifest{TimeLimit: shortRun}}
+	long := &run.Trial{Place: run.Place{Name: "external", External: true}, Manifest: store.Manifest{TimeLimit: time.Hour}}
+	short := &run.Trial{Place: run.Place{Name: "external", External: true}, Manifest: store.Manifest{TimeLimit: shortRun}}
 	simulated := &run.Trial{Place: run.Simulator(), Manifest: long.Manifest}
 	if !Suits(long) || Suits(short) || Suits(simulated) {
 		t.Errorf("long: %t, short: %t, simulated: %t", Suits(long), Suits(short), Suits(simulated))

@@ -19,3 +19,11 @@ func Skip(t testing.TB, what string) {
 		t.Skip("-short: " + what)
 	}
 }
+
+// Seeds is Rounds for a test whose every seed is a whole run of many cases. With -short it returns 1.
+func Seeds(n uint64) uint64 {
+	if testing.Short() {
+		return 1
+	}
+	return n
+}

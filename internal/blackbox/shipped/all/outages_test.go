@@ -167,7 +167,7 @@ func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 		{"rw-register", "", "txn", 100, nil}, {"long-fork", "", "txn", 50, nil}, {"register", "", "write", 50, []string{"write-once"}},
 		{"register", "", "write", 50, []string{"many-keys"}},
 	} {
-		for seed := range short.Rounds(uint64(20)) {
+		for seed := range short.Seeds(20) {
 			r := rand.New(rand.NewPCG(seed, 5))
 			for name, store := range map[string]struct {
 				length time.Duration
@@ -191,7 +191,7 @@ func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 }
 
 func TestOutageOfMostOfManyKeysIsFound(t *testing.T) {
-	for seed := range short.Rounds(uint64(10)) {
+	for seed := range short.Seeds(10) {
 		s := subjectOf(anySystem(), "cas", "", seed+1)
 		s.Rate, s.Clients, s.Variants = 100, 3, []string{variant.ManyKeys}
 		o := s.drill(t, drillWorld{}, behaviour{answer: answering(histories.Fail, "read-only", func(op histories.Op) bool {
@@ -205,7 +205,7 @@ func TestOutageOfMostOfManyKeysIsFound(t *testing.T) {
 }
 
 func TestOutageOfLargeWritesIsFound(t *testing.T) {
-	for seed := range short.Rounds(uint64(20)) {
+	for seed := range short.Seeds(20) {
 		for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
 			s := subjectOf(anySystem(), "register", "", seed+1)
 			s.Rate, s.Clients, s.Variants = 100, 3, []string{variant.LargeValues}
@@ -254,7 +254,7 @@ func TestMessagesThatAreWithheldAreAnOutage(t *testing.T) {
 }
 
 func TestMessagesThatAlwaysLagAreNoOutage(t *testing.T) {
-	for seed := range short.Rounds(uint64(20)) {
+	for seed := range short.Seeds(20) {
 		for _, lag := range []time.Duration{700 * time.Millisecond, 1300 * time.Millisecond, 2500 * time.Millisecond} {
 			s := subjectOf(anySystem(), "kafka", "", seed+1)
 			s.Rate, s.TimeLimit = []float64{10, 50}[seed%2], 12*time.Second
@@ -288,7 +288,7 @@ func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {
 // The last writes go to a few new keys, which may all belong to other shards.
 func TestShardOfKeysThatAreWrittenOnceMustRecover(t *testing.T) {
 	for workload, variants := range map[string][]string{"register": {variant.WriteOnce}, "long-fork": nil} {
-		for seed := range short.Rounds(uint64(8)) {
+		for seed := range short.Seeds(8) {
 			for end, want := range map[histories.Time]checker.Verdict{cured: checker.Valid, histories.Time(time.Hour): checker.Unknown} {
 				s := subjectOf(anySystem(), workload, "", seed+1)
 				s.Variants, s.Rate = variants, 150
@@ -306,7 +306,7 @@ func TestOutageOfWritesAcrossShardsIsFound(t *testing.T) {
 		workload string
 		shards   int
 	}{{"list-append", 2}, {"list-append", 1000}, {"bank", 2}} {
-		for seed := range short.Rounds(uint64(10)) {
+		for seed := range short.Seeds(10) {
 			for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
 				s := subjectOf(anySystem(), c.workload, "", seed+1)
 				s.Rate, s.Clients = 100, 3
@@ -326,7 +326,7 @@ func TestOutageOfOneDirectionOrOfPrefixesIsFound(t *testing.T) {
 	during := func(at histories.Time, length time.Duration) bool {
 		return 2*time.Second < at.Duration() && at.Duration() < 2*time.Second+length
 	}
-	for seed := range short.Rounds(uint64(10)) {
+	for seed := range short.Seeds(10) {
 		for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
 			s := subjectOf(anySystem(), "bank", "", seed+1)
 			s.Rate, s.Clients = 100, 3
@@ -376,7 +376,7 @@ func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			undecided := 0
-			for seed := range short.Rounds(uint64(20)) {
+			for seed := range short.Seeds(20) {
 				r := rand.New(rand.NewPCG(seed, 8))
 				for kind, store := range map[string]struct {
 					length time.Duration
@@ -409,7 +409,7 @@ func TestOutageOfAnUnnamedClassIsNotValid(t *testing.T) {
 
 func TestKeysThatAreWrittenAgainAfterTimeoutsStayValid(t *testing.T) {
 	for workload, variants := range map[string][]string{"register": {variant.WriteOnce, variant.LargeValues}, "long-fork": nil} {
-		for seed := range short.Rounds(uint64(20)) {
+		for seed := range short.Seeds(20) {
 			s, r := subjectOf(anySystem(), workload, "", seed+1), rand.New(rand.NewPCG(seed, 6))
 			s.Rate, s.Clients, s.Variants = 100, 20, variants
 			timesOut := func(op histories.Op) bool {
@@ -436,7 +436,7 @@ func TestKeysThatAreWrittenAgainAfterTimeoutsStayValid(t *testing.T) {
 
 // A compare-and-set pads its expected value to the size that belongs to its key.
 func TestFollowUpsKeepTheSizesOfValues(t *testing.T) {
-	for seed := range short.Rounds(uint64(20)) {
+	for seed := range short.Seeds(20) {
 		s, r := subjectOf(anySystem(), "cas", "", seed+1), rand.New(rand.NewPCG(seed, 7))
 		s.Rate, s.Clients, s.Variants = 300, 3, []string{variant.ManyKeys, variant.LargeValues}
 		flaky := func(op histories.Op) bool {
@@ -468,7 +468,7 @@ func TestOneLuckyReadHidesNoReplica(t *testing.T) {
 		{"eventual-set", "", ""}, {"list-append", "serializable", ""}, {"bank", "", ""}, {"long-fork", "", ""}, {"jobs", "", ""}, {"jobs", "exactly-once", ""},
 		{"idempotency", "", ""}, {"kafka", "", ""}, {"kafka-txn", "", ""}, {"watch", "", "read"}, {"watch", "", "watch"},
 	} {
-		for seed := range short.Rounds(uint64(8)) {
+		for seed := range short.Seeds(8) {
 			for _, stops := range []bool{false, true} {
 				s, r := subjectOf(behindOneAddress(), c.workload, c.model, seed+1), rand.New(rand.NewPCG(seed, 4))
 				s.Recovery = []time.Duration{0, 2 * time.Second}[seed%2]

@@ -11,7 +11,6 @@ import (
 	"github.com/torture-harness/torture/internal/checker/reason"
 	"github.com/torture-harness/torture/internal/histories/variant"
 	"github.com/torture-harness/torture/system"
-	"github.com/torture-harness/torture/targets"
 )
 
 func TestLaggingStoreIsValidUnderWeakModels(t *testing.T) {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package share_test
+package commandtest
 
 import (
 	"fmt"

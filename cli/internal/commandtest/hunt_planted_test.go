@@ -1,6 +1,6 @@
 //go:build unix
 
-package hunttest
+package commandtest
 
 import (
 	"flag"
@@ -99,7 +99,7 @@ func (f *findFigures) add(t *testing.T, r *rand.Rand, b plantedBug) {
 
 // TestOneBugIsOneFind measures how well hunts group the failures of planted bugs, and how much their lines for --known hide.
 //
-//	go test ./cli/internal/hunttest -v -timeout 100m -run TestOneBugIsOneFind -finds.bugs 30 -finds.seed 1
+//	go test ./cli/internal/commandtest -v -timeout 100m -run TestOneBugIsOneFind -finds.bugs 30 -finds.seed 1
 func TestOneBugIsOneFind(t *testing.T) {
 	if *findsBugs <= 0 {
 		t.Skip("it needs -finds.bugs, and takes minutes")

@@ -1,4 +1,4 @@
-package programtest
+package commandtest
 
 import (
 	"fmt"

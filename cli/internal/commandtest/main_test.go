@@ -1,5 +1,6 @@
-// Package programtest tests runs and hunts with --bin, and the command maelstrom, through the command line.
-package programtest
+// Package commandtest tests hunts, runs with --bin, shared copies and the files of CI jobs through the command line.
+// They share one test program, since each would link the whole command.
+package commandtest
 
 import (
 	"os/exec"

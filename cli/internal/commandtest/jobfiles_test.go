@@ -1,6 +1,6 @@
 //go:build unix
 
-package jobfiles_test
+package commandtest
 
 import (
 	"encoding/xml"

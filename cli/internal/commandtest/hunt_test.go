@@ -1,6 +1,6 @@
 //go:build unix
 
-package hunttest
+package commandtest
 
 import (
 	"os"

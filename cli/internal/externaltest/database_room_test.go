@@ -1,6 +1,6 @@
 //go:build unix
 
-package databasetest
+package externaltest
 
 import (
 	"fmt"
@@ -87,6 +87,7 @@ func TestRedisWithoutRoomIsRefused(t *testing.T) {
 }
 
 func TestRunEndsBeforeRedisIsFull(t *testing.T) {
+	short.Skip(t, "a run that fills a server")
 	t.Parallel()
 	s := dbserver.Redis(t, dbserver.Options{})
 	s.Admin("ACL SETUSER app +info")

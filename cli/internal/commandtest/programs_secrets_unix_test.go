@@ -1,6 +1,6 @@
 //go:build unix
 
-package programtest
+package commandtest
 
 import (
 	"net/http"

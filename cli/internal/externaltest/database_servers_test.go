@@ -1,5 +1,4 @@
-// Package databasetest tests runs and soaks with the built-in clients, against real servers on loopback.
-package databasetest
+package externaltest
 
 import (
 	"slices"
@@ -7,13 +6,10 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/cli/internal/clitest/astorture"
 	"github.com/torture-harness/torture/internal/blackbox/database/dburl"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
 	"github.com/torture-harness/torture/internal/testaid/short"
 )
-
-func TestMain(m *testing.M) { astorture.Main(m) }
 
 // A protocol has a server, and the commands by which its administrator sees the data.
 type protocol struct {

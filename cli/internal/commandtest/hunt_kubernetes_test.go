@@ -1,6 +1,6 @@
 //go:build linux
 
-package hunttest
+package commandtest
 
 import (
 	"fmt"

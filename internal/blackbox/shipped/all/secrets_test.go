@@ -1,4 +1,4 @@
-package secret_test
+package all
 
 import (
 	"slices"
@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/histories"
-	"github.com/torture-harness/torture/internal/blackbox/shipped/all"
 	"github.com/torture-harness/torture/internal/histories/corruption"
 	"github.com/torture-harness/torture/internal/histories/idempotent"
 	"github.com/torture-harness/torture/internal/histories/secret"
@@ -21,7 +20,7 @@ func TestWordsOfCheckersStay(t *testing.T) {
 		histories.CrashExternal, histories.CrashSupervised, histories.CrashRemoved, "timeout", "compacted", "absent", "leader",
 		histories.ClientSilent, system.ErrBroken.Error(), "aborted",
 	}
-	for _, target := range all.Systems() {
+	for _, target := range Systems() {
 		words = append(words, target.Answers...)
 	}
 	for _, kind := range slices.Concat(nemesis.Kinds, nemesis.RealKinds) {

@@ -1,9 +1,0 @@
-package share_test
-
-import (
-	"testing"
-
-	"github.com/torture-harness/torture/cli/internal/clitest/astorture"
-)
-
-func TestMain(m *testing.M) { astorture.Main(m) }
