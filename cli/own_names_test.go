@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	systems "github.com/torture-harness/torture/internal/blackbox/shipped/all"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
@@ -123,6 +124,7 @@ func TestOwnWorkloadWins(t *testing.T) {
 }
 
 func TestOwnCheckerWins(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	// Built-in checkers would refuse these operations, or doubt them.
 	file := clitest.Write(t, "history.jsonl", `{"process":0,"type":"ok","f":"tally","value":1}`+"\n"+`{"process":0,"type":"ok","f":"read","value":5}`+"\n")
 	program := func(name string) targets.Catalogue {

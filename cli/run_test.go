@@ -12,6 +12,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/results/conduct"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -77,6 +78,7 @@ func TestOutsidePromise(t *testing.T) {
 
 // A violation of the user's model does not pass for one of the target's own guarantee.
 func TestOutsideModel(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	args := []string{"run", "causal", "--workload", "register", "--world", "sim", "--nemesis", "loss,reorder", "--latency", "geo",
 		"--time-limit", "4s", "--quiet-time", "0", "--rate", "1000", "--clients", "30", "--store", t.TempDir()}
 	do(t, append(args, "--model", "linearizable", "--seed", "1")...).Want(t, exitInvalid, "note: the run was held to --model linearizable")

@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/internal/histories/worldkind"
 	"github.com/torture-harness/torture/internal/hunt/kube/pod"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/targets"
 	"github.com/torture-harness/torture/targets/all"
 )
@@ -73,6 +74,7 @@ func sampleArgs(t *testing.T, f *pflag.Flag) (args []string) {
 // Each flag of a hunt reaches its pods and, if run has it, its children. The exceptions stand here
 // and not in the table, so that a row with a wrong scope fails.
 func TestEveryFlagReachesChildrenAndPods(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	notToChild := strings.Fields("dry-run junit summary verbose")
 	notToPod := strings.Fields("dry-run junit summary json heartbeat binary publish on registry pods pod-image engine-image print-job")
 	notInIdentity := strings.Fields("dry-run junit summary verbose json store binary publish max-record max-ratio")

@@ -14,6 +14,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/results/trust"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 const asksForTrust = "If you trust them, pass --trust"
@@ -127,6 +128,7 @@ func listen(t *testing.T) (string, *atomic.Int64) {
 }
 
 func TestSystemNeedsTrustAsAWhole(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	newUser(t)
 	w, runs := newWitness(t), t.TempDir()
 	project, _ := os.Getwd()

@@ -9,6 +9,7 @@ import (
 	gen "github.com/torture-harness/torture/generators"
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/histories/rollout"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 func upgradePlan(nodes int, others ...Kind) Plan {
@@ -22,6 +23,7 @@ func stepsOf(all []lease) []lease {
 }
 
 func TestUpgradeTakesAllStepsAmongOtherFaults(t *testing.T) {
+	short.Skip(t, "many long schedules")
 	for seed := range uint64(30) {
 		p := upgradePlan([]int{3, 5}[seed%2], [][]Kind{nil, {Kill, Partition, Pause}, dozen}[seed%3]...)
 		r := newPacedRun(t, seed, p)
@@ -68,6 +70,7 @@ func TestUpgradeTakesAllStepsAmongOtherFaults(t *testing.T) {
 }
 
 func TestEachMixtureOfVersionsGetsACalm(t *testing.T) {
+	short.Skip(t, "many long schedules")
 	overlapped := 0
 	for seed := range uint64(30) {
 		all, _ := newPacedRun(t, seed, upgradePlan(3, [][]Kind{{Kill, Partition, Pause}, dozen}[seed%2]...)).play()
@@ -93,6 +96,7 @@ func TestEachMixtureOfVersionsGetsACalm(t *testing.T) {
 }
 
 func TestFollowUpsStrikeTheStartOfANewVersion(t *testing.T) {
+	short.Skip(t, "many long schedules")
 	struck := map[Kind]int{}
 	for seed := range uint64(25) {
 		all, _ := newPacedRun(t, seed, upgradePlan(3, table[Upgrade].followUps...)).play()

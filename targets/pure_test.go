@@ -139,7 +139,7 @@ func targetDirs(t *testing.T) (dirs []string) {
 			dirs = append(dirs, e.Name())
 		}
 	}
-	return append(dirs, "internal/inplace", "internal/reload")
+	return append(dirs, "internal/dependency", "internal/group", "internal/inplace", "internal/resilience", "../internal/targets/kit", "../internal/targets/reload")
 }
 
 // nodeFiles returns the files of a target's package that implement its nodes.

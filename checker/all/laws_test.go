@@ -81,6 +81,7 @@ func cuts(r *rand.Rand, n int) (lengths []int) {
 }
 
 func TestLawMissingEvidenceBlamesNobody(t *testing.T) {
+	short.Skip(t, "a check of each history without each of its parts")
 	eachEntry(t, func(t *testing.T, e lawtest.Entry, c checker.Checker) {
 		checkertest.Sample(t, 10, func(t *testing.T, r *rand.Rand) {
 			whole := e.History(r.Uint64(), lawtest.Correct)

@@ -346,10 +346,10 @@ func TestOpenRefuses(t *testing.T) {
 	if _, err := Open(string(d)); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "is not the directory of a run") {
 		t.Errorf("got %v", err)
 	}
-	if err := d.SaveFile(ManifestName, []byte(`{"version":5}`)); err != nil {
+	if err := d.SaveFile(ManifestName, []byte(`{"version":6}`)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(string(d)); err == nil || !strings.HasSuffix(err.Error(), "version 5 is not supported: this torture reads versions 1 to 4") {
+	if _, err := Open(string(d)); err == nil || !strings.HasSuffix(err.Error(), "version 6 is not supported: this torture reads versions 1 to 5") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -27,9 +27,11 @@ func TestSymptoms(t *testing.T) {
 		facts.Add(fact.Panic.Is(text))
 		return checker.Anomaly{Kind: "node-panic", Ops: []int{3}, Facts: facts.Map}
 	}
+	var torn fact.Builder
+	torn.Add(fact.Crash.Is("panic: torn"))
 	r := checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
 		{Kind: "lost", Ops: []int{3}}, {Kind: "lost", Ops: []int{1}}, panics("term 7 is old"), panics("term 12 is old"), panics("no leader"),
-		{Kind: "unplanned-crash", Ops: []int{0}, Log: []string{"panic: torn", "goroutine 1 [running]:", "\tpanic.go:7", "exit status 2"}},
+		{Kind: "unplanned-crash", Ops: []int{0}, Facts: torn.Map},
 	}}
 	var got []string
 	for _, s := range Symptoms(b.History(), r) {

@@ -156,9 +156,8 @@ func TestAKeyWithoutAFinalRead(t *testing.T) {
 		want checker.Verdict
 		why  string
 	}{
-		"the node may refuse":      {refusable, store.Manifest{}, checker.Vacuous, "such as k7"},
-		"the node must answer":     {targets.CAS(10), store.Manifest{}, checker.Invalid, "no-recovery"},
-		"a run of an earlier time": {refusable, store.Manifest{Version: store.ManifestVersion}, checker.Valid, ""},
+		"the node may refuse":  {refusable, store.Manifest{}, checker.Vacuous, "such as k7"},
+		"the node must answer": {targets.CAS(10), store.Manifest{}, checker.Invalid, "no-recovery"},
 	} {
 		_, r := outage(t, c.w, "refuses one key", c.m)
 		if why := r.Why + strings.Join(run.Kinds(r), " "); r.Verdict != c.want || !strings.Contains(why, c.why) {

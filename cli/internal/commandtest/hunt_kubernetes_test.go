@@ -139,11 +139,13 @@ func TestPodKeepsTheFindsOfItsCrashedHunt(t *testing.T) {
 
 // Kubernetes must not count a shard without a result as complete.
 func TestPodFailsWithItsHunt(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	t.Parallel()
 	startLocalPod(t, "hunt", "raft", "--nodes", "0").run.Wait(t).Want(t, clitest.ExitFailed, "--nodes 0", "exit code 254, and without a result")
 }
 
 func TestWrongHuntsOnKubernetes(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	const on = " --on kubernetes --registry registry.test/torture"
 	for line, want := range map[string]string{
 		"hunt raft --on nomad":                                "want kubernetes",

@@ -142,6 +142,7 @@ func TestShareOlderRun(t *testing.T) {
 
 // A link to a run is copied, as list shows it. Any other link gets a warning.
 func TestShareLinks(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	t.Parallel()
 	elsewhere, runs, upload := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "upload")
 	clitest.Run(t, "share", runs, upload).Want(t, clitest.ExitValid, "has no run")

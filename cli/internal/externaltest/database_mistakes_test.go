@@ -6,9 +6,11 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/testaid/dbserver"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 func TestMistakenFlags(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	t.Parallel()
 	for args, says := range map[string]string{
 		"--at 127.0.0.1:3306":                                                         "--at mysql://USER@127.0.0.1:3306/DATABASE",

@@ -64,6 +64,7 @@ func wantEndForRoom(t *testing.T, d clitest.Result) {
 }
 
 func TestRedisWithoutRoomIsRefused(t *testing.T) {
+	short.Skip(t, "many whole commands")
 	t.Parallel()
 	s := dbserver.Redis(t, dbserver.Options{})
 	s.Admin("ACL SETUSER app -info")

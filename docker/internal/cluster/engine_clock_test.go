@@ -37,6 +37,16 @@ func TestRequestFollowsInvocation(t *testing.T) {
 	}
 }
 
+func TestAgentOfAnotherBuildIsRefused(t *testing.T) {
+	for _, answer := range []agent.Response{{Error: "unknown request"}, {Control: string(histories.Encode(control.Response{Time: runclock.Read()}))}} {
+		cl := fakeCluster(t, nil, func(string, agent.Request) agent.Response { return answer })
+		err := cl.engineClock.measure(t.Context())
+		if err != errOtherAgent {
+			t.Errorf("%+v: got %v", answer, err)
+		}
+	}
+}
+
 // Copied files are older than all that nodes write, and the user learns of a jump.
 func TestEngineClockBehind(t *testing.T) {
 	var lag atomic.Int64
@@ -44,7 +54,7 @@ func TestEngineClockBehind(t *testing.T) {
 	cl := fakeCluster(t, nil, func(string, agent.Request) agent.Response {
 		r := runclock.Read()
 		r.Wall -= lag.Load()
-		return agent.Response{Control: string(histories.Encode(control.Response{Time: r}))}
+		return agent.Response{Control: string(histories.Encode(control.Response{Time: r, Version: control.Version}))}
 	})
 	if err := cl.engineClock.measure(t.Context()); err != nil {
 		t.Fatal(err)

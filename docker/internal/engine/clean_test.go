@@ -54,7 +54,7 @@ func TestCleanPartly(t *testing.T) {
 		case strings.HasSuffix(r.URL.Path, "/images/theirs/json"):
 			io.WriteString(w, `{}`)
 		case strings.Contains(r.URL.Path, "/images/"):
-			io.WriteString(w, `{"Comment":"Imported from -"}`)
+			io.WriteString(w, `{"Comment":"made by torture"}`)
 		}
 	})
 	got, err := remove(t.Context(), cli, "", true)

@@ -228,7 +228,8 @@ func readKnown(name string, r io.Reader) (Known, error) {
 		n++
 		line := strings.TrimSpace(string(ansi.Strip(lines.Bytes()))) // it may be copied from a terminal
 		if !utf8.ValidString(line) && !strings.HasPrefix(line, "#") || strings.ContainsAny(line, "\x00\r") {
-			return known, fmt.Errorf("%s:%d: this is not text: save the file as UTF-8, with LF or CRLF at the ends of lines", name, n)
+			errs = append(errs, fmt.Errorf("%s:%d: this is not text: save the file as UTF-8, with LF or CRLF at the ends of lines", name, n))
+			continue
 		}
 		if line == "" || line[0] == '#' {
 			continue

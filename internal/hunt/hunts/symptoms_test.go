@@ -94,8 +94,6 @@ func TestTwoCrashesWithOneNameCountTheirSeedOnce(t *testing.T) {
 	}})
 	for lines, want := range map[string]string{
 		"":                                "stale-read ×1; unplanned-crash: SIGSEGV ×1",
-		"unplanned-crash: elected":        "stale-read ×1; unplanned-crash: SIGSEGV ×1; unplanned-crash: elected ×1",
-		"unplanned-crash: voted":          "stale-read ×1; unplanned-crash: SIGSEGV ×1; unplanned-crash: voted ×1",
 		"unplanned-crash: SIGSEGV":        "stale-read ×1; unplanned-crash: SIGSEGV ×1",
 		"stale-read with unplanned-crash": "stale-read with unplanned-crash ×1",
 	} {

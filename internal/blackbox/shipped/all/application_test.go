@@ -180,6 +180,7 @@ func TestStormDiesDownWithoutLoad(t *testing.T) {
 }
 
 func TestSlowRecoveryUnderLoadIsNoAnomaly(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	const due = 28 * time.Second
 	since := func(w *applicationWorld) time.Duration { return (w.now - w.healed).Duration() }
 	flaky := func(w *applicationWorld, op histories.Op) reply {
@@ -271,6 +272,7 @@ func TestEarlyOutageIsNoBaseline(t *testing.T) {
 }
 
 func TestLawsHoldForAnAftermath(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	o := newApplicationRun(1, killDB).at(t, failingShare(0.5))
 	if got := overloaded(t, o); got.Verdict != checker.Unknown {
 		t.Errorf("on an overloaded machine: %v", got)

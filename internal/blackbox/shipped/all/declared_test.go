@@ -25,6 +25,7 @@ import (
 	"github.com/torture-harness/torture/internal/results/conduct"
 	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/run/verdict"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -129,6 +130,7 @@ func (c crew) run(t *testing.T, n naming) outcome {
 }
 
 func TestCopyOfJobsIsJudgedAlike(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	declareChores(t)
 	for name, c := range crews {
 		t.Run(name, func(t *testing.T) {

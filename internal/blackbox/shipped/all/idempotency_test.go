@@ -13,6 +13,7 @@ import (
 	"github.com/torture-harness/torture/internal/histories/catchup"
 	"github.com/torture-harness/torture/internal/histories/idempotent"
 	"github.com/torture-harness/torture/internal/histories/variant"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 	"github.com/torture-harness/torture/targets"
 )
@@ -91,6 +92,7 @@ func (o outcome) finalPhase() time.Duration {
 }
 
 func TestDefectsOfApplications(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	inOutage := func(at histories.Time) bool { return killed < at && at < killed.Add(time.Second/4) }
 	missesWithin := func(d time.Duration) application {
 		return application{misses: func(op histories.Op, earlier histories.Time) bool { return op.Time < earlier.Add(d) }}
@@ -145,6 +147,7 @@ func TestDefectsOfApplications(t *testing.T) {
 }
 
 func TestBacklogOfAnOutboxIsNeverInvalid(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	const mainPhase = histories.Time(6 * time.Second)
 	draining := func(perEffect time.Duration) application {
 		return application{arrivals: func(e storedEffect) []histories.Time {
@@ -313,6 +316,7 @@ func TestClientWithoutDownstreamStaysWithoutItInAReplay(t *testing.T) {
 }
 
 func TestAccountsAreSmallAndFresh(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	s := applicationSubject(1)
 	s.Rate, s.FirstKey = 300, 7000
 	o := s.run(t, behaviour{})

@@ -157,6 +157,7 @@ func shardsOf(op histories.Op, shards int) map[int]bool {
 }
 
 func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	inShard := func(op histories.Op) bool { return shardsOf(op, 4)[1] }
 	for _, c := range []struct {
 		workload, keys, f string
@@ -167,7 +168,7 @@ func TestOutageOfASmallPartIsFoundAtALowRate(t *testing.T) {
 		{"rw-register", "", "txn", 100, nil}, {"long-fork", "", "txn", 50, nil}, {"register", "", "write", 50, []string{"write-once"}},
 		{"register", "", "write", 50, []string{"many-keys"}},
 	} {
-		for seed := range short.Seeds(20) {
+		for seed := range uint64(20) {
 			r := rand.New(rand.NewPCG(seed, 5))
 			for name, store := range map[string]struct {
 				length time.Duration
@@ -287,8 +288,9 @@ func TestPartThatIsNeverServedAgainIsNotValid(t *testing.T) {
 
 // The last writes go to a few new keys, which may all belong to other shards.
 func TestShardOfKeysThatAreWrittenOnceMustRecover(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	for workload, variants := range map[string][]string{"register": {variant.WriteOnce}, "long-fork": nil} {
-		for seed := range short.Seeds(8) {
+		for seed := range uint64(8) {
 			for end, want := range map[histories.Time]checker.Verdict{cured: checker.Valid, histories.Time(time.Hour): checker.Unknown} {
 				s := subjectOf(anySystem(), workload, "", seed+1)
 				s.Variants, s.Rate = variants, 150
@@ -302,11 +304,12 @@ func TestShardOfKeysThatAreWrittenOnceMustRecover(t *testing.T) {
 }
 
 func TestOutageOfWritesAcrossShardsIsFound(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	for _, c := range []struct {
 		workload string
 		shards   int
 	}{{"list-append", 2}, {"list-append", 1000}, {"bank", 2}} {
-		for seed := range short.Seeds(10) {
+		for seed := range uint64(10) {
 			for length, long := range map[time.Duration]bool{900 * time.Millisecond: false, 3 * time.Second: true} {
 				s := subjectOf(anySystem(), c.workload, "", seed+1)
 				s.Rate, s.Clients = 100, 3

@@ -10,10 +10,12 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/checker/reason"
 	"github.com/torture-harness/torture/internal/histories/variant"
+	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/system"
 )
 
 func TestLaggingStoreIsValidUnderWeakModels(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	lagging := behaviour{lag: 700 * time.Millisecond}
 	for _, c := range []struct {
 		workload, model string

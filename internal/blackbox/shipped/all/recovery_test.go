@@ -94,6 +94,7 @@ func TestSlowRecoveryGetsTheWholeTime(t *testing.T) {
 
 // Clients report conflicts in their own words, so only their rate before the faults tells them from a loss of service.
 func TestConflictsAreComparedWithThePast(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	contended := ailment{outcome: histories.Fail, err: "could not serialize access", strikes: func(op histories.Op, r *rand.Rand) bool {
 		return !op.Final && everyWrite(op, r) && r.IntN(4) > 0
 	}}
@@ -117,6 +118,7 @@ func TestConflictsAreComparedWithThePast(t *testing.T) {
 
 // TestWordingOfErrorsDecidesNothing gives each undeclared error a text of its own, from the words of real systems.
 func TestWordingOfErrorsDecidesNothing(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	words := []string{"database is locked", "deadlock", "aborted by user", "HTTP 503", "read-only replica", "timed out", "sold out", "not the leader"}
 	eachSubject(t, func(t *testing.T, s subject) {
 		for i, a := range []ailment{

@@ -10,6 +10,7 @@ import (
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/internal/checker/recovery"
 	"github.com/torture-harness/torture/internal/hunt/stall"
+	"github.com/torture-harness/torture/internal/testaid/short"
 )
 
 // afterValidRound returns the baseline of a soak whose first round has met a correct store.
@@ -25,6 +26,7 @@ func (s subject) afterValidRound(t *testing.T) stall.Baseline {
 
 // An invalid or unknown round fails a soak by itself. A vacuous one must count as a stall.
 func TestSoakNoticesABrokenStore(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	eachSubject(t, func(t *testing.T, s subject) {
 		b := s.afterValidRound(t)
 		stores := map[string]behaviour{
@@ -65,6 +67,7 @@ func TestLightRoundIsNoStall(t *testing.T) {
 
 // A round compares its canaries with its own start. So it is valid at a store that has failed most writes since an earlier round.
 func TestSoakComparesRounds(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	eachSubject(t, func(t *testing.T, s subject) {
 		s.Rate = 400
 		failing := func(share float64) behaviour {

@@ -50,6 +50,7 @@ func TestLawsCoverEveryVariant(t *testing.T) {
 }
 
 func TestDefectsThatNeedAVariant(t *testing.T) {
+	short.Skip(t, "many whole runs")
 	// n3 misses the writes of a moment, and then gets no reads until the end.
 	skips := behaviour{
 		loses: func(_, to string, now histories.Time) bool {
