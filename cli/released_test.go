@@ -24,8 +24,14 @@ import (
 // planted bugs, from the simulator, from containers and from systems that already ran.
 var released = map[string]int{"25f1bae": 1, "4b709af": 2, "044df3f": 3, "743ae8e": 4, "fdebbf2": 4, "d8e3c38": 4, "602fde86": 4, "102eb9db": 4}
 
-// partlyRead has the valid runs whose final reads lack some of the written keys. They are vacuous by the present rules.
-var partlyRead = []string{"743ae8e/containers", "743ae8e/raft", "fdebbf2/2pc"}
+// rejudged has the runs that get no verdict by the present rules, with their exit codes and a part of the reason.
+var rejudged = map[string]struct {
+	exit int
+	why  string
+}{
+	"25f1bae/primary": {exitVacuous, "read-back"}, "743ae8e/containers": {exitVacuous, "read-back"}, "743ae8e/raft": {exitVacuous, "read-back"},
+	"fdebbf2/2pc": {exitVacuous, "read-back"}, "602fde86/own-refuses": {exitUnknown, "make the client answer info"},
+}
 
 // A stored run gets the same verdict as from the revision that recorded it. Each earlier
 // version of run directories has stored runs.
@@ -56,8 +62,8 @@ func TestReleasedRuns(t *testing.T) {
 					t.Fatal(err)
 				}
 				d := checkStored(t, string(r.Dir))
-				if slices.Contains(partlyRead, revision+"/"+r.Name) {
-					d.Want(t, exitVacuous, "read-back")
+				if now, found := rejudged[revision+"/"+r.Name]; found {
+					d.Want(t, now.exit, now.why)
 					return
 				}
 				d.Want(t, map[checker.Verdict]int{checker.Valid: exitValid, checker.Invalid: exitInvalid, checker.Unknown: exitUnknown}[was.Verdict])

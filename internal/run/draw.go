@@ -28,7 +28,7 @@ import (
 // flag is drawn only if the target still guarantees something under the drawn faults.
 func Draw(t targets.Target, m store.Manifest) store.Manifest {
 	d := drawing{seed: m.Seed, target: t}
-	m.Swarm = true
+	m.Swarm, m.Flags = true, maps.Clone(m.Flags)
 	if !slices.ContainsFunc(m.Nemesis, faultkind.Cuts) { // a drawn run applies groups of nodes only to partitions
 		m.Aim = cmp.Or(nemesis.ExplicitAim(m.Aim, m.Nemesis), m.Aim)
 	}

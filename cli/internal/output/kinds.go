@@ -16,7 +16,7 @@ import (
 // A Kind is a kind of output. It is recognized by the beginning of a file, and never by the file's name.
 type Kind struct {
 	name    string         // for "the file is not …"
-	head    *regexp.Regexp // matches the files of this kind, also those of earlier releases
+	head    *regexp.Regexp // matches the files of this kind
 	unless  *regexp.Regexp // matches files that only look like it; may be nil
 	streams bool           // it may go to a pipe or a terminal
 	appends bool           // it is appended to the file of EnvSummary

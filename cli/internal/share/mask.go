@@ -18,7 +18,7 @@ import (
 	"github.com/torture-harness/torture/internal/system/envsecret"
 )
 
-// The functions of this file mask JSON as text. So they keep all other members, which may be of an earlier format.
+// The functions of this file mask JSON as text. So they keep all other members, also unknown ones.
 
 const jsonString = `"(?:[^"\\]|\\.)*"`
 

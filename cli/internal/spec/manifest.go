@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -35,7 +36,7 @@ func (s Spec) Manifest(t targets.Target, place run.Place) (m store.Manifest, not
 		return m, "", err
 	}
 	m.Target, m.World = t.Name, place.Name
-	m.Flags = s.Modes
+	m.Flags = maps.Clone(s.Modes)
 	open := func(name string) bool { return !s.Given(name) }
 	if targetkind.Of(m).ListsNodes {
 		m.Nodes = len(m.Services)

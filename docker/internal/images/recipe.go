@@ -58,7 +58,7 @@ func validateModule(r system.Recipe) error {
 	return nil
 }
 
-// layout is part of each hash. Raise it if images of earlier releases must be built anew.
+// layout is part of each hash. Raise it if existing images must be built anew.
 const layout = 1
 
 var separators = regexp.MustCompile(`[^a-z0-9]+`)

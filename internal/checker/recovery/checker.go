@@ -78,7 +78,7 @@ func newJudge(d checker.Declaration, o Options, h histories.History) (j judge, e
 }
 
 // judgeService judges whether a real system as a whole serves again.
-// It skips that test in a history without canaries, such as one that an older release has stored.
+// It skips that test in a history without canaries.
 func (j judge) judgeService() {
 	a := NewAccount(j.Options)
 	for _, op := range j.h.All() {

@@ -237,7 +237,7 @@ func (m *merger) sort(records []*record) {
 		case r.Tally.Seeds == 0:
 			m.problem("shard %s judged no seed in its time: %s", r.Shard, r.path)
 		case r.Version == 1 && r.Tally.Unproven > 0:
-			m.problem("an earlier torture passed %s of shard %s without a proof. Hunt that shard again: %s", plural.Count(r.Tally.Unproven, "seed"), r.Shard, r.path)
+			m.problem("the record passes %s of shard %s without a proof. Hunt that shard again: %s", plural.Count(r.Tally.Unproven, "seed"), r.Shard, r.path)
 		}
 		if r.Tally != nil {
 			m.counted, attempts = append(m.counted, r), attempts[1:]

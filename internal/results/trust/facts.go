@@ -65,7 +65,7 @@ func systemFacts(builtin targets.Catalogue, tr *run.Trial, s system.System, dirO
 }
 
 // difference returns the facts that are not among the known ones, and a fact for each known field that is missing.
-// It returns none if only containers lack fields, as those of earlier releases do. All that they have is then built in.
+// It returns none if only containers lack fields. All that they have is then built in.
 func difference(facts, known []fact) []fact {
 	changed := slices.DeleteFunc(slices.Clone(facts), func(f fact) bool { return slices.Contains(known, f) })
 	var missing []fact
