@@ -82,7 +82,7 @@ func TestRepeatedSettings(t *testing.T) {
 	for line, want := range map[string][]string{
 		"run raft --time-limit 60s --time-limit 1m":                 nil,
 		"run raft --seed 1 --seed 2 --seed 2 --seed 3 --seed 1":     {"--seed 2", "--seed 3"},
-		"run raft --aim n1 --aim n2":                            {"--aim n1"},
+		"run raft --aim n1 --aim n2":                                {"--aim n1"},
 		"run raft --json --json=false":                              {"--json"},
 		"run --image i -- --seed 1 --seed 2":                        nil,
 		"run --image i --env A=1 --env B=2 --env A=3":               {"--env A=1"},
