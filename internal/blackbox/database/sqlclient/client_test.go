@@ -199,6 +199,6 @@ func testMistakes(t *testing.T, s dbserver.Server, mistakes map[string]string) {
 func testSurvey(t *testing.T, url, model, note string) {
 	t.Helper()
 	if got := connect(t, url, "list-append").setUp().Survey(); got.Model != model || !strings.Contains(strings.Join(got.Notes, "; "), note) {
-		t.Errorf("%s: got %q, want %s and %q", url, got, model, note)
+		t.Errorf("%s: got %+v, want %s and %q", url, got, model, note)
 	}
 }
