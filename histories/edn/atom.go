@@ -7,8 +7,6 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-
 	"github.com/torture-harness/torture/internal/base/jsontext"
 )
 
@@ -63,7 +61,7 @@ func (e *text) atom(dst []byte) ([]byte, error) {
 		digits = t[1:]
 	}
 	if len(digits) == 0 || digits[0] < '0' || digits[0] > '9' {
-		return appendText(dst, t), nil
+		return jsontext.AppendString(dst, t), nil
 	}
 	n, ok := appendJSONNumber(dst, string(t))
 	if !ok {
@@ -71,15 +69,6 @@ func (e *text) atom(dst []byte) ([]byte, error) {
 		return dst, e.wrong(fmt.Sprintf("a valid number, not %.80s", t))
 	}
 	return n, nil
-}
-
-// appendText appends a string or a name as a JSON string. Text that is not UTF-8 is read as Latin-1, which gives
-// each byte its own character. Different values thus stay different, in any code page.
-func appendText(dst, text []byte) []byte {
-	if !utf8.Valid(text) {
-		text, _ = charmap.ISO8859_1.NewDecoder().Bytes(text) // every byte is valid
-	}
-	return jsontext.AppendString(dst, text)
 }
 
 // appendJSONNumber appends the EDN number t as JSON. It returns false if t is not a valid

@@ -61,10 +61,10 @@ func (e *text) word(dst []byte, mop bool) ([]byte, error) {
 
 func (e *text) appendKeyword(dst, k []byte) []byte {
 	if !e.values {
-		return appendText(dst, k)
+		return jsontext.AppendString(dst, k)
 	}
 	quote := len(dst) + 1
-	dst = appendText(append(dst, '"'), k)
+	dst = jsontext.AppendString(append(dst, '"'), k)
 	dst[quote] = ':'
 	return dst
 }

@@ -4,8 +4,10 @@ package edn
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"unicode/utf8"
 
 	"github.com/torture-harness/torture/histories"
 	"github.com/torture-harness/torture/histories/internal/scan"
@@ -170,8 +172,15 @@ func (e *text) op(dst []byte, c byte) ([]byte, error) {
 	if c != '{' {
 		return dst, e.wrong("an op: {…}")
 	}
-	return e.object(dst, "", 0)
+	begin := e.i
+	dst, err := e.object(dst, "", 0)
+	if err == nil && !utf8.Valid(e.b[begin:e.i]) {
+		e.i, err = begin, errNotUTF8
+	}
+	return dst, err
 }
+
+var errNotUTF8 = errors.New("this op is not valid UTF-8: save the file as UTF-8")
 
 // opFollows reports whether a line after an incomplete op begins like another op. If so,
 // the file is damaged, and not only cut off at its end. begin is the index of the

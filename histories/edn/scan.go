@@ -136,10 +136,10 @@ func (e *text) formAt(dst []byte, c byte, depth int) ([]byte, error) {
 		if e.values && len(s) > 0 && s[0] == ':' && likeKeyword(string(s)) {
 			s = append([]byte(":"), s...)
 		}
-		return appendText(dst, s), err
+		return jsontext.AppendString(dst, s), err
 	case '\\':
 		s, err := e.char()
-		return appendText(dst, []byte(s)), err
+		return jsontext.AppendString(dst, []byte(s)), err
 	case ':':
 		return e.word(dst, false)
 	case '[':
@@ -218,7 +218,7 @@ func (e *text) key(dst []byte, c byte, ns string, depth int) ([]byte, error) {
 	}
 	// The key becomes its EDN text. As JSON text, it would be quoted again for each map
 	// around it, and double in size each time.
-	return appendText(dst[:from], e.b[at:e.i]), nil
+	return jsontext.AppendString(dst[:from], e.b[at:e.i]), nil
 }
 
 // dispatch appends the form (an EDN value) at the current position as JSON. The form

@@ -30,16 +30,15 @@ func readInOrder(r io.Reader, name string, o histories.ReadOptions, l Limits) (h
 	}
 	defer done()
 	info.Compressed, info.Format = compressed, formatOf(name, in)
-	reader, text := histories.NewReader(o, 0), &utf8Text{r: in}
+	reader := histories.NewReader(o, 0)
 	if info.Format == "edn" {
-		info.Torn, err = edn.Read(text, name, l.record(), reader.Op)
+		info.Torn, err = edn.Read(in, name, l.record(), reader.Op)
 	} else {
 		info.Torn, err = jsonl.Read(in, name, l.record(), reader.Op)
 	}
 	if err != nil {
 		return h, info, err
 	}
-	info.NotUTF8 = text.wrong
 	if h, info.ReadInfo, err = reader.History(); err != nil {
 		err = scan.AtLine(name, info.IndexBack, err)
 	}

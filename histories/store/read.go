@@ -20,7 +20,6 @@ type ReadInfo struct {
 	Format     string // jsonl, edn, or text for that of PolySI and Plume
 	Compressed bool
 	Torn       int // number of incomplete records at the end of the file, which were left out: 0 or 1
-	NotUTF8    int // first line of an EDN file with bytes that are not UTF-8, or 0
 }
 
 // InputError is an error in the content of a file, with its line and field.
@@ -107,11 +106,7 @@ func (l Limits) Read(r io.Reader, name string, o histories.ReadOptions) (histori
 	case "text":
 		err = plume.ReadInto(in, name, l.record(), reader)
 	case "edn":
-		text := &utf8Text{r: in}
-		info.Torn, err = edn.ReadInto(text, name, l.record(), reader)
-		if err == nil { // otherwise it is open how much of the text was read
-			info.NotUTF8 = text.wrong
-		}
+		info.Torn, err = edn.ReadInto(in, name, l.record(), reader)
 	default: // JSON keeps the bytes of values, so they are not checked
 		info.Torn, err = jsonl.ReadInto(in, name, l.record(), reader)
 	}

@@ -130,6 +130,7 @@ func TestUnsupported(t *testing.T) {
 		{`{"name":"demo","history":[]}`, "h.json:1: it is a test map of Jepsen, not an op. Pass Jepsen's history.edn"},
 		{`{:name "demo", :history []}`, "h.json:1: it is a test map of Jepsen, not an op. Pass Jepsen's history.edn"},
 		{"{:name \"demo\",\n:nodes [\"n1\"]}", "h.json:1: it is a test map of Jepsen, not an op. Pass the history.edn in the same folder"},
+		{"{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value \"\xe9\"}", "h.json:2: this op is not valid UTF-8: save the file as UTF-8"},
 		{`{:valid? true}`, "h.json:1: it is a result of Jepsen's checkers"},
 		{`[{"ClientId":0,"Input":{"Op":1},"Call":5,"Output":null,"Return":9}]`, "h.json:1: it is an operation or an event of Porcupine"},
 		{`{"params":{"id":0},"info":"","data":[[]]}`, "h.json:1: it is a history of dbcop"},

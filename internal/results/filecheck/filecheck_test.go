@@ -70,9 +70,6 @@ func TestCheckEncodings(t *testing.T) {
 `
 	for _, test := range []struct{ name, file, content, want string }{
 		{"UTF-16", "h.edn", "\xff\xfe" + strings.Join(strings.Split(stale, ""), "\x00") + "\x00", "read 2"},
-		{"a code page", "h.edn", strings.ReplaceAll(stale, ":value 2", ":value \"\xe9\""), "h.edn: line 4 is not valid UTF-8"},
-		{"two letters of a code page", "h.edn", strings.NewReplacer(":value 1", ":value \"\xe8\"", ":value 2", ":value \"\xe9\"").Replace(stale), `read "é"`},
-		{"two keywords in a code page", "h.edn", strings.NewReplacer(":value 1", ":value :\xe8", ":value 2", ":value :\xe9").Replace(stale), ":é"},
 		{"a code page in JSON", "h.jsonl", `{"process":0,"type":"invoke","f":"write","value":"` + "\xe9" + `"}
 {"process":0,"type":"ok","f":"write"}
 {"process":1,"type":"invoke","f":"read"}

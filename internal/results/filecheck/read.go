@@ -36,9 +36,6 @@ func (judge *Judge) Read(path string, stdin io.Reader, o histories.ReadOptions) 
 	if info.Torn > 0 {
 		say("the last line is incomplete and was ignored")
 	}
-	if info.NotUTF8 > 0 {
-		say("line %d is not valid UTF-8, so its strings are read as Latin-1", info.NotUTF8)
-	}
 	if info.IndexBack > 0 {
 		say("the index decreases in line %d, so it seems to number the ops of each process separately. The order of the file is used instead", info.IndexBack)
 	}
