@@ -33,7 +33,7 @@ func TestCleanAsks(t *testing.T) {
 		case left && strings.HasSuffix(r.URL.Path, "/images/json"):
 			answer = `[{"Id":"new","RepoTags":["torture:new"]},{"Id":"old","RepoTags":["torture:old"]}]`
 		case left && strings.Contains(r.URL.Path, "/images/"):
-			answer = `{"Comment":"Imported from -"}`
+			answer = `{"Comment":"made by torture"}`
 		case left && strings.HasSuffix(r.URL.Path, "/containers/json") && !strings.Contains(r.URL.RawQuery, "torture.run%3D"):
 			answer = `[{"Id":"1","Names":["/somebodys-n1"]},
 				{"Id":"2","Names":["/busy-n1"],"State":"running","Labels":{"torture.run":"busy","torture.role":"node"}},

@@ -154,15 +154,6 @@ func (r *record) wrote(from, to int64) {
 	}
 }
 
-// resize truncates the earlier state too, which makes a truncation durable.
-func (r *record) resize(size int64) {
-	r.size = size
-	r.cut(size)
-	for _, p := range r.pages {
-		p.end = 0
-	}
-}
-
 // cut zeroes the earlier content from an offset on.
 func (r *record) cut(from int64) {
 	for at, p := range r.pages {
