@@ -1,6 +1,13 @@
 // Package nemesis defines the faults of a run and the schedules that inject them. It only
 // describes faults: package sim carries them out in the simulator, and package docker in
 // containers.
+//
+// A run has time for only a few faults, so independent draws would seldom reach the states in which
+// systems break. The random schedule therefore cycles through victims and durations, and makes some
+// faults coincide on purpose (followup.go, series.go, disk.go, timeofday.go).
+//
+// A run in containers is costly, and must not end up vacuous. There the random schedule also adapts
+// to the state of the cluster (turns.go, starved.go, pace.go, slow.go, overtime.go).
 package nemesis
 
 import (

@@ -22,7 +22,7 @@ import (
 func TestKnossosCorpus(t *testing.T) {
 	corpus := os.Getenv("TORTURE_CORPUS")
 	if corpus == "" {
-		t.Skip("TORTURE_CORPUS does not name a folder with knossos.csv and its histories: see CONTRIBUTING.md")
+		t.Skip("TORTURE_CORPUS does not name a folder with knossos.csv and its histories: see docs/internals/tests.md")
 	}
 	f, err := os.Open(filepath.Join(corpus, "knossos.csv"))
 	if err != nil {

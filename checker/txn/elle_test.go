@@ -29,7 +29,7 @@ type elleRow struct {
 func elleRows(t *testing.T, dir string) (rows []elleRow) {
 	for _, table := range []struct{ name, options, prefix string }{{"elle.csv", "other_opts", "elle_"}, {"elle-models.csv", "opts", ""}} {
 		f, err := os.Open(filepath.Join(dir, table.name))
-		if os.IsNotExist(err) && table.name == "elle.csv" { // the corpus of CONTRIBUTING.md has only the other table
+		if os.IsNotExist(err) && table.name == "elle.csv" { // the corpus of docs/internals/tests.md has only the other table
 			continue
 		}
 		if err != nil {
@@ -74,7 +74,7 @@ func (row elleRow) check(t *testing.T, h histories.History, lattice string) chec
 func TestElle(t *testing.T) {
 	dir := os.Getenv(corpusVar)
 	if dir == "" {
-		t.Skipf("%s is not set: it names a folder with histories of Elle, see CONTRIBUTING.md", corpusVar)
+		t.Skipf("%s is not set: it names a folder with histories of Elle, see docs/internals/tests.md", corpusVar)
 	}
 	read := map[string]histories.History{}
 	counts := map[string]int{}

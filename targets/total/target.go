@@ -40,6 +40,7 @@ var Target = targets.Target{
 	Serves: []targets.Service{
 		{Service: health.Service{Doc: "reads at every node that is up", Ops: []string{"read"}}},
 		{Service: health.Service{Doc: "broadcasts at every node in contact with the sequencer", Ops: []string{"broadcast"}, Needs: map[string]string{"sequencer": "all"}, Partial: "direct", Settles: time.Second}, When: fixed},
+		// The sequencer has no Pre-Vote, so two minority nodes that hear each other would start elections for ever.
 		{Service: withMajority("deaf", "except under bridges, or if several deaf nodes hear each other"), When: replaced},
 		{Service: withMajority("elected", "unless the leader may be a node that it does not reach"), When: agreed},
 	},

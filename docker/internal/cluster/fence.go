@@ -22,6 +22,7 @@ import (
 
 // fences keep the containers from the host and from other machines. A fence consists of firewall rules in a container's
 // network namespace. The agent that owns the namespace raises it before the container first starts.
+// The engine's settings cannot do this: even on an internal network, containers reach the host at the bridge's address.
 type fences struct {
 	cl *Cluster
 	// survey sets these.

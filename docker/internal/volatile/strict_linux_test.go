@@ -75,7 +75,12 @@ func (t *tree) dirty(f func(spot) bool) (all []spot) {
 // of reports whether a sync of dir covers s.
 func of(dir *object, s spot) bool { return s.dir == dir || slices.Contains(dir.arrivals, s) }
 
-// commit makes the spots durable that satisfy f. It adds those that docs/internals/containers.md names, until none is missing.
+// commit makes the spots durable that satisfy f. It adds those that these rules require, until none is missing:
+//
+//   - A rename between two directories is atomic. A sync of the destination makes it durable. So does
+//     one of the source, if the old name was durable.
+//   - A rename never loses a durable file. When it becomes durable, so do all directories in the new path.
+//   - When the removal of a directory becomes durable, so do the renames that moved files out of it.
 func (t *tree) commit(f func(spot) bool) {
 	above := func(o, dir *object) bool {
 		for ; dir != nil && dir != o; dir = dir.parent {

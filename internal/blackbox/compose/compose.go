@@ -5,6 +5,13 @@
 // In this package, a member is a service that becomes nodes, and a helper is a job or a bystander. A
 // product is a well-known system, such as Kafka. A tier is a group of members that run the same program.
 // The services are either a cluster, or an application with an entry that takes all clients.
+//
+// Guesses trust a service's settings and command more than its name. They first assume a cluster, and are
+// revised if the file turns out to be an application. Each heuristic has a case in testdata/guesses.
+// A wrong guess for one product gets no rule of its own. Instead, torture prints the flag that corrects it.
+//
+// With a built-in client, an unknown server counts as an application, unless the database depends on it.
+// A wrong refusal costs the user one flag, whereas a wrong choice tests the wrong system.
 package compose
 
 import (

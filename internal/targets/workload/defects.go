@@ -1,6 +1,14 @@
 // Package workload has the table of common defects, and the traits of each workload. From these
 // and a history it derives the defects that a run has exposed: those that would have shown if the
 // system had them. Each such claim rests on events in the history, and never on the run's settings.
+//
+// These principles hold for all rules:
+//
+//   - A fault counts only if it was verified. A vacuous or unknown run has exposed nothing.
+//   - A request tests a cut-off or paused node only if that node had to serve it. A follower might forward it.
+//   - An operation counts only if the workload's checker would notice a wrong result.
+//   - Advice names a stricter guarantee only if the history already satisfies it. Otherwise the next
+//     run could fail a system for a guarantee that it never gave.
 package workload
 
 import (

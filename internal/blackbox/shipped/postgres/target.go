@@ -54,7 +54,8 @@ const primary, firstStandby = "n1", "n2"
 var commitLevels = []string{"remote_apply", "on", "local", "off"}
 
 // readers returns the nodes that serve reads. Two of them are never linearizable, since a commit
-// becomes visible at each node at another moment.
+// becomes visible at each node at another moment. A standby shows commits in log order, and the primary
+// as their backends finish. So readers at both can see a long fork, even with remote_apply.
 func readers(flags map[string]string) []string {
 	switch flags["reads"] {
 	case "standby":
