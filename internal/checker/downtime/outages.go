@@ -1,5 +1,5 @@
 // Package downtime measures what clients suffered during a run: the outages, and the failed requests in each
-// stage of a deployment. It also has the checkers that limit both. docs/reference/downtime.md states the rules.
+// stage of a deployment. It also has the checkers that limit both.
 package downtime
 
 import (
@@ -151,8 +151,9 @@ func StatOf[T any](stats map[string]any, name string) (value T, found bool) {
 // Outages returns the outages of h in the order of their starts. The result is not nil. limit is the longest outage that
 // the run allows, or nil.
 //
-// An outage reaches from the first request that did not get a prompt success to the last. So it is a little shorter than
-// the time for which the system was away: by the distance of two requests, at most.
+// An outage reaches from the first request that did not get a prompt success to the last. So it may be shorter than
+// the time for which the system was away, by the distance of two requests at most. It may also be longer, by up to the
+// clients' timeout, if all clients hang in requests that began in that time. Package relief prevents that in some runs.
 func Outages(h histories.History, o Options, limit *time.Duration) []Outage {
 	shortest, shortestPart := Shortest, shortestPartial
 	if limit != nil && *limit > 0 {
