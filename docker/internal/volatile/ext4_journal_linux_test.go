@@ -88,7 +88,7 @@ func (s *scenario) call(op, name, other string) error {
 			size, err := unix.Seek(fd, 0, io.SeekEnd)
 			return errors.Join(err, unix.Fallocate(fd, 0, size, int64(len(data))))
 		})
-	// These three follow an append. ext4 commits nothing for a file whose metadata is durable, see disks.md.
+	// These three follow an append. ext4 commits nothing for a file whose metadata is durable, see doc.go.
 	case "fsync":
 		return onFile(path, unix.O_CREAT|unix.O_APPEND, func(fd int) error { return errors.Join(write(fd), unix.Fsync(fd)) })
 	case "fdatasync":
