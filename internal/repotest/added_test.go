@@ -51,7 +51,7 @@ func TestCheckersAreListed(t *testing.T) {
 // A target is one that the command line has, and people are told of it.
 func TestTargetsAreListed(t *testing.T) {
 	inRoot(t)
-	all, page := text(t, "targets/all/all.go"), text(t, "docs/reference/targets.md")
+	all, page := text(t, "targets/all/all.go"), text(t, "docs/reference/simulator.md")
 	for _, dir := range folders(t, "targets/*") {
 		name := filepath.Base(dir)
 		if _, err := os.Stat(dir + "/target.go"); err != nil {
@@ -68,7 +68,7 @@ func TestTargetsAreListed(t *testing.T) {
 				shown += "-" + strings.ToLower(v[1])
 			}
 			if !strings.Contains(page, "\n| `"+shown+"` |") {
-				t.Errorf("docs/reference/targets.md lacks a row for %s", shown)
+				t.Errorf("docs/reference/simulator.md lacks a row for %s", shown)
 			}
 		}
 	}

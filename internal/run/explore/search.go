@@ -39,7 +39,7 @@ type search struct {
 
 	visited  visited
 	level    uint32              // index of the first state of the level that is being filled
-	traces   map[uint64]struct{} // hashes of the histories of all states
+	traces   map[uint64]struct{} // hashes of the histories of all states; among 10⁷, a collision skips one with a chance of 3 in a million
 	unhealed [][]uint32          // for each level, the states that differ in more than their messages
 	judges   *judges
 
