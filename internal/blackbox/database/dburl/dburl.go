@@ -1,5 +1,5 @@
 // Package dburl parses the URLs and other connection strings of the databases for which torture has built-in clients. It
-// connects to nothing. docs/reference/databases.md lists the forms.
+// connects to nothing. docs/reference/databases.md lists the common forms.
 package dburl
 
 import (
