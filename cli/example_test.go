@@ -1,6 +1,6 @@
 package cli
 
-// What docs/reference/library.md shows, so that it compiles and does what it says.
+// What docs/reference/library.md shows, with a target for it, so that it compiles and does what it says.
 
 import (
 	"context"
@@ -82,8 +82,8 @@ func blink(node string) gen.Generator {
 	return gen.Nemesis(gen.Seq(gen.Sleep(10*time.Second), gen.Of(nemesis.InjectOp(f)), gen.Sleep(time.Second), gen.Of(nemesis.CureOp(f))))
 }
 
-func simulateBlink(ctx context.Context) (histories.History, checker.Result, error) {
-	return run.Simulate(ctx, mirrorTarget, store.Manifest{Seed: 1, TimeLimit: 20 * time.Second}, blink("n1"))
+func simulateBlink(ctx context.Context, target targets.Target) (histories.History, checker.Result, error) {
+	return run.Simulate(ctx, target, store.Manifest{Seed: 1, TimeLimit: 20 * time.Second}, blink("n1"))
 }
 
 // atMost finds reads of a number above a limit.
@@ -124,7 +124,7 @@ func declareAtMost() checker.Declaration {
 
 // What blink says is done.
 func TestExampleSchedule(t *testing.T) {
-	h, result, err := simulateBlink(t.Context())
+	h, result, err := simulateBlink(t.Context(), mirrorTarget)
 	if err != nil || result.Verdict == checker.Unknown || result.Verdict == checker.Vacuous {
 		t.Fatal(result.Verdict, result.Why, err)
 	}
@@ -190,6 +190,9 @@ func TestLibraryPageShowsWhatCompiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, part := range strings.Split(string(doc), "```go\n")[1:] {
+			if strings.HasPrefix(part, "package ") { // TestTutorial builds the whole files
+				continue
+			}
 			blocks++
 			block, _, _ := strings.Cut(part, "```")
 			if !strings.Contains(string(code), block) {

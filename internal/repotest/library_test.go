@@ -60,7 +60,7 @@ func TestImportablePackagesArePromised(t *testing.T) {
 const readersOwn = "var target targets.Target\nvar connect system.Connect\n"
 
 // Each Go example of the user docs compiles as it stands, in another module, and uses only promised names.
-// The examples of one page form a package.
+// The whole files of one page form a package, and its other examples form a second one.
 func TestExamplesCompileOutside(t *testing.T) {
 	inRoot(t)
 	short.Skip(t, "a build in another module")
@@ -79,13 +79,16 @@ func TestExamplesCompileOutside(t *testing.T) {
 	for i, page := range slices.Concat([]string{"README.md"}, manual, reference) {
 		for j, rest := range strings.Split(text(t, page), "```go\n")[1:] {
 			code, _, _ := strings.Cut(rest, "```")
-			folder := fmt.Sprint("page", i)
+			folder, whole := fmt.Sprint("page", i), strings.HasPrefix(code, "package ")
+			if whole {
+				folder += "/program"
+			}
 			err := os.MkdirAll(filepath.Join(r.dir, folder), 0o755)
 			if err != nil {
 				t.Fatal(err)
 			}
 			file := withImports(t, page, code)
-			if strings.HasPrefix(code, "package ") {
+			if whole {
 				file = code
 			} else {
 				r.save(folder+"/own.go", withImports(t, page, readersOwn))

@@ -22,13 +22,25 @@ var picture = flag.Bool("picture", false, "draw the pictures in docs/manual anew
 // block matches a block of code, with the name of the file that the line before it gives, if any.
 var block = regexp.MustCompile("(?s)(?:`([^`\n]+)`:\n\n)?```(\\w+)\n(.*?)```")
 
+// blocksUnder returns the matches of block in a section of a page, which must have some.
+func blocksUnder(t *testing.T, page, heading string) [][]string {
+	t.Helper()
+	_, section, _ := strings.Cut(text(t, page), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	blocks := block.FindAllStringSubmatch(section, -1)
+	if len(blocks) == 0 {
+		t.Fatalf("%s has no commands under the heading %q", page, heading)
+	}
+	return blocks
+}
+
 // A reader follows the tutorial in a folder.
 type reader struct {
 	*testing.T
 	dir string
 }
 
-// TestTutorial does what docs/manual/go-tutorial.md says. In its commands, a comment is a part of the output.
+// TestTutorial does what docs/manual/go.md says. In its commands, a comment is a part of the output.
 func TestTutorial(t *testing.T) {
 	inRoot(t)
 	short.Skip(t, "two builds of a program")
@@ -37,21 +49,20 @@ func TestTutorial(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// This tree stands for the reader's clone, and for the workflow's. Under another path, Go would compile it again.
-	clones := strings.NewReplacer("=../torture", "='"+here+"'", "=./.torture", "='"+here+"'")
+	// This tree stands for the reader's clone. Under another path, Go would compile it again.
+	clones := strings.NewReplacer("=../torture", "='"+here+"'")
 	r := reader{t, t.TempDir()}
 	r.save("go.sum", text(t, "go.sum")) // so that the test needs no database of checksums
-	for _, found := range block.FindAllStringSubmatch(clones.Replace(text(t, "docs/manual/go-tutorial.md")), -1) {
+	for _, found := range block.FindAllStringSubmatch(clones.Replace(text(t, "docs/manual/go.md")), -1) {
 		switch file, language, code := found[1], found[2], found[3]; language {
 		case "go":
-			r.save(file, code)
+			if strings.HasPrefix(code, "package ") { // TestExamplesCompileOutside has the fragments
+				r.save(file, code)
+			}
 		case "diff":
 			r.patch("replica.go", code)
 		case "sh":
 			r.commands(code)
-		case "yaml": // its hunt is shortened
-			shorter := strings.NewReplacer("--seeds 1000000", "--seeds 2 --time-limit 10s", "${{ github.run_number }}", "7", "$GITHUB_STEP_SUMMARY", "summary.md")
-			r.commands(shorter.Replace(strings.Join(stepsOf(code), "\n")) + "\n# 2 seeds:")
 		}
 	}
 	tested := requiredVersions(t, "go.mod")
