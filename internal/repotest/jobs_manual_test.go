@@ -10,8 +10,8 @@ import (
 // byTiming matches the phrases whose form depends on the timing of a run: a heading of faults, and a duration.
 var byTiming = regexp.MustCompile(`Of \d+ faults[^:]*:|within \S+`)
 
-// TestJobsManual runs the commands of docs/manual/jobs.md. The stall of Celery depends on a race, so its
-// command gets several tries.
+// TestJobsManual runs the commands of the manual's section on background jobs. The stall of Celery depends on
+// a race, so its command gets several tries.
 func TestJobsManual(t *testing.T) {
 	inRoot(t)
 	if os.Getenv("TORTURE_NIGHTLY") == "" {
@@ -19,11 +19,7 @@ func TestJobsManual(t *testing.T) {
 	}
 	const tries = 4
 	r := readerOf(t, "examples/celery", "celery")
-	blocks := block.FindAllStringSubmatch(text(t, "docs/manual/jobs.md"), -1)
-	if len(blocks) == 0 {
-		t.Fatal("the page has no commands")
-	}
-	for _, found := range blocks {
+	for _, found := range blocksUnder(t, "docs/manual/applications.md", "Test background jobs") {
 		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
 		shown = byTiming.ReplaceAllString(shown, "…\n")
 		err := r.try(command, shown)

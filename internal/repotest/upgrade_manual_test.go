@@ -12,14 +12,8 @@ func TestUpgradeManual(t *testing.T) {
 	if os.Getenv("TORTURE_NIGHTLY") == "" {
 		t.Skip("it takes minutes: set TORTURE_NIGHTLY=1 and TORTURE_DOCKER=1")
 	}
-	_, section, _ := strings.Cut(text(t, "docs/manual/applications.md"), "\n## Test a deployment\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	blocks := block.FindAllStringSubmatch(section, -1)
-	if len(blocks) == 0 {
-		t.Fatal("the section has no commands")
-	}
 	r := readerOf(t, "examples/payments", "payments")
-	for _, found := range blocks {
+	for _, found := range blocksUnder(t, "docs/manual/applications.md", "Test a deployment") {
 		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
 		// The row lists the longest outages by their start. Timing decides whether an earlier one precedes the manual's.
 		r.expect(command, strings.Replace(shown, "\noutages ", "\noutages …\n", 1))
