@@ -29,7 +29,7 @@ type workflow struct {
 	}
 }
 
-// workflows returns the workflows of the project and the one in docs/reference/ci.md, by file.
+// workflows returns the workflows of the project and the one in docs/reference/hunts.md, by file.
 func workflows(t *testing.T) map[string]workflow {
 	t.Helper()
 	texts := map[string]string{}
@@ -40,8 +40,9 @@ func workflows(t *testing.T) map[string]workflow {
 	for _, path := range own {
 		texts[path] = clitest.Read(t, path)
 	}
-	_, block, _ := strings.Cut(clitest.Read(t, "../docs/reference/ci.md"), "```yaml\n")
-	texts["docs/reference/ci.md"], _, _ = strings.Cut(block, "```")
+	_, section, _ := strings.Cut(clitest.Read(t, "../docs/reference/hunts.md"), "\n### GitHub Actions\n")
+	_, block, _ := strings.Cut(section, "```yaml\n")
+	texts["docs/reference/hunts.md"], _, _ = strings.Cut(block, "```")
 	parsed := map[string]workflow{}
 	for path, text := range texts {
 		var w workflow
