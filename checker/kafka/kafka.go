@@ -70,7 +70,7 @@ func (o Options) validate() error {
 }
 
 // New returns a checker of logs with offsets. Each key is a log, and the values sent to a key
-// must be unique. Offsets may have gaps. docs/reference/classics.md#kafka has the details.
+// must be unique. Offsets may have gaps. docs/reference/checkers.md#kafka has the operations.
 func New(o Options) checker.Checker {
 	return checker.Func(func(ctx context.Context, h histories.History) checker.Result {
 		a := &analysis{Findings: checker.Find(declareKafka()), Options: o, h: h, most: explain.Max(ctx), cases: map[string]*cases{}}

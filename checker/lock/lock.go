@@ -85,7 +85,7 @@ func (o Options) validate() error {
 //
 // A process certainly holds a lock from the completion of a successful acquire to the
 // invocation of its next release that does not fail. At no time may there be more certain holds
-// than permits. docs/reference/classics.md#locks describes the other rules.
+// than permits. docs/reference/checkers.md#locks describes who holds a lock.
 //
 // The check takes linear time. If locks do not expire, a history is linearizable exactly if it has no
 // mutual-exclusion, double-acquire or release-not-held.
