@@ -8,7 +8,7 @@ import (
 
 // Replica is a probe for the position up to which a node has applied the replicated log, and optionally
 // for a digest of its state there. Exactly one of Path, Send, Exec and Op is set. With Send, Want marks
-// the end of the answer. docs/reference/replicas.md has the rules that the answers must keep.
+// the end of the answer. docs/reference/recovery.md#replicas has the rules that the answers must keep.
 type Replica struct {
 	Probe
 	// Op is an operation of the system's Client in Go. Its result is the answer.

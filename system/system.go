@@ -35,7 +35,7 @@ type System struct {
 	// docs/reference/databases.md has its forms.
 	Database string `json:"database,omitempty"`
 	// Generator supplies the operations of a user's system in place of a workload, and Judge judges
-	// its history. Each may be nil. docs/reference/own-workload.md has their protocols.
+	// its history. Each may be nil. docs/reference/clients.md#your-own-workload has their protocols.
 	Generator *Program `json:"generator,omitempty"`
 	Judge     *Program `json:"judge,omitempty"`
 	// Secrets are texts that reports and shared logs must not show. They need not include the values of variables

@@ -42,7 +42,7 @@ jobs:
           REGISTRY_TOKEN: ${{ secrets.IMAGE_REGISTRY_TOKEN }}
         run: |
           if [ -z "$REGISTRY" ]; then
-            echo "::warning::The image is in no registry, since the repository's variable IMAGE_REGISTRY is not set. See docs/internals/releasing.md."
+            echo "::warning::The image is in no registry, since the repository's variable IMAGE_REGISTRY is not set. See docs/internals/checklists.md#release."
             exit 0
           fi
           if [ -z "$REGISTRY_USER" ] || [ -z "$REGISTRY_TOKEN" ]; then

@@ -34,7 +34,7 @@ func (o *ReplicasOptions) UnmarshalJSON(b []byte) error {
 
 // Replicas returns the checker of the positions and digests that a real system's nodes report. Replicas
 // must have the same digest at the same position, and each must catch up at the end of the run.
-// docs/reference/replicas.md has the exceptions.
+// docs/reference/recovery.md#replicas has the exceptions.
 func Replicas(o ReplicasOptions) checker.Checker {
 	patience := cmp.Or(o.Patience, 50*time.Second)
 	return checker.Func(func(_ context.Context, h histories.History) checker.Result {

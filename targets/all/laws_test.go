@@ -17,7 +17,7 @@ import (
 	"github.com/torture-harness/torture/targets"
 )
 
-// These tests hold the checkers of patterns and of health to the first two laws of docs/internals/laws.md, in
+// These tests hold the checkers of patterns and of health to the first two laws of docs/internals/verdicts.md#laws, in
 // short runs of every target and workload. Each seed has other flags.
 //
 //	go test ./targets/all -run TestLaw -seeds 20

@@ -1,5 +1,5 @@
 // Package failover reads the surveys of a database's servers. Its checker judges whether redundancy is back after the
-// last fault, and its Summary tells the failover. docs/reference/replicas.md states the rules.
+// last fault, and its Summary tells the failover. docs/reference/recovery.md#replicas states the rules.
 //
 // Unlike the probe of package replica, a survey shows roles. So the data of the primary decides, and not that of a majority.
 package failover

@@ -6,7 +6,7 @@
 // Each is a number, so a state is small, and most events are lookups. The search is
 // breadth first. So the first violation has the fewest events.
 //
-// docs/reference/explore.md describes the bounds and the limits.
+// docs/reference/simulator.md#exploration describes the bounds and the limits.
 package explore
 
 import (

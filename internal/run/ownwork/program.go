@@ -1,5 +1,5 @@
 // Package ownwork runs the programs of a user's own workload: a generator, which supplies operations,
-// and a judge, which reads the history. docs/reference/own-workload.md has their protocols. A mistake of
+// and a judge, which reads the history. docs/reference/clients.md#your-own-workload has their protocols. A mistake of
 // either program is an error, and never a verdict.
 package ownwork
 

@@ -1,6 +1,6 @@
 // Command baseline compares the results of two builds of torture on the same histories, stored
 // runs and simulated seeds. It uses only their command lines, so it works for any two revisions
-// from 602fde86 on. docs/internals/baseline.md describes it.
+// from 602fde86 on. docs/internals/tests.md#compare-two-builds describes it.
 //
 //	baseline [flags] BASE [NEW]
 //

@@ -1,5 +1,5 @@
 // Package lawtest has histories of correct and of broken stores for each checker of clients'
-// operations. The tests of the laws in docs/internals/laws.md judge them.
+// operations. The tests of the laws in docs/internals/verdicts.md#laws judge them.
 package lawtest
 
 import (
