@@ -29,13 +29,10 @@ func newHuntCommand(a *app) *cobra.Command {
 	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "hunt TARGET",
 		Short: "Run many seeds, simulated or in containers, until one breaks a guarantee",
-		Long: `Hunt performs one run for each seed, several in parallel. The seed picks the settings that you do
+		Long: waysIn + `Hunt performs one run for each seed, several in parallel. The seed picks the settings that you do
 not pass, such as workload, load and faults. Hunt stops at the first invalid run, saves and shrinks
-it, and prints the command that repeats it.
-
-To test your own system, pass --client with --compose or --image, or with --at for a soak test of a
-running one. To test a built-in system, name it as TARGET; torture hunt TARGET --help lists its flags.
-To simulate your own program for Maelstrom, pass --bin; torture hunt maelstrom --help has its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
+it, and prints the command that repeats it. --client also works with --image or --at. To test a
+built-in system, name it as TARGET; torture hunt TARGET --help lists its flags.` + exitStatus + seeAlso("merge", "faults", "timing", "own-system", "kubernetes"),
 		Example: examples(a.sample(),
 			"hunt TARGET --bug BUG  # find a planted bug",
 			"hunt TARGET --seeds 1000000 --for 10m --keep-going --junit junit.xml",

@@ -22,14 +22,10 @@ func newRunCommand(a *app) *cobra.Command {
 	cmd := a.perTarget(a.catalogue(), &cobra.Command{
 		Use:   "run TARGET",
 		Short: "Run a target, or your own system, once under faults, and check the history",
-		Long: `Run starts a cluster, injects faults while clients send operations, and verifies that each fault
+		Long: waysIn + `Run starts a cluster, injects faults while clients send operations, and verifies that each fault
 took effect. Then it heals all faults, waits for the cluster to recover, reads the final state, and
-checks the recorded history.
-
-To test your own system, pass --client with --compose or --image, or with --at if it is already
-running. PostgreSQL, MySQL, Redis and etcd need no --client: pass a compose file, or a URL as --at.
-To test a built-in system, name it as TARGET; torture run TARGET --help lists its flags.
-To simulate your own program for Maelstrom, pass --bin; torture run maelstrom --help has its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
+checks the recorded history. --client also works with --image or --at. To test a built-in system,
+name it as TARGET; torture run TARGET --help lists its flags.` + exitStatus + seeAlso("faults", "timing", "own-system", "run-files"),
 		Example: examples(a.sample(), slices.Concat(
 			[]string{"run TARGET --world sim --seed 7 --nemesis FAULTS --time-limit 30s"}, killLeader(a.sample()),
 			[]string{`run --compose compose.yaml --client "python3 client.py"`, "run --image my-store --port 8080 --client ./client --workload set"})...),

@@ -61,6 +61,23 @@ func (a *app) newHelpCommand(root *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// showHelpOrEssentials prints the help of cmd, which is abridged if args ask for it by -h.
+func showHelpOrEssentials(cmd *cobra.Command, args []string) {
+	if slices.Contains(args, "-h") && !slices.Contains(args, "--help") {
+		help.Abridge(cmd)
+	}
+	cmd.Root().HelpFunc()(cmd, args)
+}
+
+// waysIn begins the help of run and hunt.
+const waysIn = `There are three ways to test your own system:
+
+  --bin COMMAND --workload NAME    a program for Maelstrom, in the simulator
+  --compose FILE, or --at URL      PostgreSQL, MySQL, Redis or etcd, with a built-in client
+  --compose FILE --client COMMAND  any system in containers, with your client program
+
+`
+
 // complete makes the shell offer values for a flag.
 func complete(cmd *cobra.Command, flag string, values ...string) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -176,6 +177,58 @@ func TestHelpHasTheDefaultsOfAnOwnSystem(t *testing.T) {
 		for _, want := range wants {
 			if !strings.Contains(page, want) {
 				t.Errorf("the help of %s lacks %q:\n%s", command, want, page)
+			}
+		}
+	}
+}
+
+// flagRow matches the beginning of a flag's row in the help. Its group is the flag's name.
+var flagRow = regexp.MustCompile(`(?m)^  (?:-\w, )?--([a-z-]+)(?:\[=false\]| \S+)?  `)
+
+// flagsShown returns the names of the flags that a page of the help describes.
+func flagsShown(page string) (names []string) {
+	for _, m := range flagRow.FindAllStringSubmatch(page, -1) {
+		names = append(names, m[1])
+	}
+	return names
+}
+
+func TestShortHelpHasTheEssentialFlags(t *testing.T) {
+	for command, essential := range map[string]string{
+		"run":            "bin compose client at nemesis seed verbose",
+		"hunt":           "bin compose client at nemesis seeds for",
+		"run raft":       "world bug reads",
+		"hunt etcd":      "workload keep-going",
+		"hunt maelstrom": "bin workload",
+	} {
+		page := do(t, strings.Fields(command+" -h")...).Stdout
+		short, all := flagsShown(page), flagsShown(do(t, strings.Fields(command+" --help")...).Stdout)
+		for _, name := range strings.Fields(essential) {
+			if !slices.Contains(short, name) || !slices.Contains(all, name) {
+				t.Errorf("%s: -h or --help lacks --%s", command, name)
+			}
+		}
+		if len(short) > 20 || slices.Contains(short, "max-ratio") || !slices.Contains(all, "max-ratio") {
+			t.Errorf("%s: -h shows %q, and --help %q", command, short, all)
+		}
+		if want := fmt.Sprintf("torture %s --help shows all %d.\n", command, len(all)); !strings.HasSuffix(page, want) {
+			t.Errorf("%s -h does not end with %q:\n%s", command, want, page)
+		}
+	}
+}
+
+func TestHelpBeginsWithTheWaysIn(t *testing.T) {
+	ways := regexp.MustCompile(`^There are three ways.*\n\n  --bin .*\n  --compose .*--at .*\n  --compose .*--client `)
+	for _, line := range []string{"run -h", "run --help", "hunt -h", "help hunt"} {
+		page := do(t, strings.Fields(line)...).Stdout
+		if !ways.MatchString(page) {
+			t.Errorf("%s begins otherwise:\n%s", line, page)
+		}
+		_, own, _ := strings.Cut(page, "\nYour own system:\n")
+		own, _, _ = strings.Cut(own, "\n\n")
+		for _, name := range []string{"bin", "compose", "client", "at"} {
+			if !slices.Contains(flagsShown(own), name) {
+				t.Errorf("%s: the flags of one's own system lack --%s", line, name)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/torture-harness/torture/cli/internal/help"
 	"github.com/torture-harness/torture/cli/internal/spec"
 	"github.com/torture-harness/torture/histories/store"
 	"github.com/torture-harness/torture/internal/histories/worldkind"
@@ -35,6 +36,18 @@ func (a *app) withProgramTarget(root *cobra.Command, args []string) []string {
 		return args
 	}
 	return slices.Insert(slices.Clone(args), slices.Index(args, cmd.Name())+1, a.programs[0].Name)
+}
+
+// offerProgramFlag adds --bin to cmd, which is run or hunt, for its help and its completion. A command
+// line with that flag goes to a subcommand: see withProgramTarget.
+func (a *app) offerProgramFlag(cmd *cobra.Command) {
+	if len(a.programs) == 0 {
+		return
+	}
+	usage := fmt.Sprintf("simulate your program, which speaks Maelstrom's protocol; torture %s %s --help has its workloads and flags", cmd.Name(), a.programs[0].Name)
+	cmd.Flags().String(programs.Flag, "", usage)
+	help.Group(cmd, spec.OwnGroup, programs.Flag+"=COMMAND")
+	help.Essential(cmd, programs.Flag)
 }
 
 // forProgram returns the settings s for t, the target of --bin, or an error if they lack the program or its workload.

@@ -72,6 +72,9 @@ func acceptSettings(a *app, cmd *cobra.Command, form spec.Form, do work) *specPa
 	a.addJobFlags(cmd, &form.Target)
 	p.modes = a.addTargetFlags(cmd, form.Target)
 	p.flags = slices.DeleteFunc(p.flags, func(f spec.Flag) bool { return slices.Contains(p.modes, cmd.Flags().Lookup(f.Name)) }) // the target hides them
+	if form.Own {
+		a.offerProgramFlag(cmd)
+	}
 	p.arrangeHelp(form)
 	return p
 }
@@ -89,7 +92,10 @@ func (p *specParser) define(f spec.Flag) {
 	}
 }
 
+// arrangeHelp groups the flags, and selects those that -h shows: the essential ones, and the target's own.
 func (p *specParser) arrangeHelp(form spec.Form) {
+	p.cmd.SetHelpFunc(showHelpOrEssentials)
+	help.Essential(p.cmd, ownFlags(form.Target))
 	for _, name := range form.MainFlags() {
 		if i := slices.IndexFunc(p.flags, func(f spec.Flag) bool { return f.Name == name }); i >= 0 {
 			help.Group(p.cmd, "Main flags", name+"="+p.flags[i].Value)
@@ -98,6 +104,9 @@ func (p *specParser) arrangeHelp(form spec.Form) {
 	help.Group(p.cmd, "Flags of "+form.Target.Name, ownFlags(form.Target))
 	for _, f := range p.flags {
 		help.Group(p.cmd, f.Group, f.Name+"="+f.Value)
+		if f.Essential() {
+			help.Essential(p.cmd, f.Name)
+		}
 	}
 }
 

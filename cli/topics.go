@@ -113,7 +113,7 @@ and passes much faster.
 		help.Row{"--time-limit", "duration of client load and faults. In containers the default is 1m, and up to 3m while too few operations have succeeded, or 4m for an upgrade among other faults. In the simulator it is 20s, and for each kind of fault 2s more, or 5s if the kind keeps nodes from answering; it may go on for up to 3 times that, for the same reason."},
 		help.Row{"--interval", "typical duration of a fault: a fault lasts up to 4 intervals, and the pause before the next up to 1.5. The default is 3s in containers, and 1.5s in the simulator."},
 		help.Row{"--quiet-time", "time without client load at the end of --time-limit, while faults go on. The default is 0, and a hunt varies it."},
-		help.Row{"--recovery", "time from healing all faults to the final operations. The default is 10s. It ends sooner once all nodes of a real system serve, if the guarantee allows no lag."},
+		help.Row{"--recovery", "time from healing all faults to the final operations. The default is 10s. It ends sooner once all nodes of a real system serve, if the guarantee allows no lag. With --at and such a guarantee, the default is 100ms, except with --fault or --generator."},
 		help.Row{"--timeout", "time after which a client gives up an operation. The default is 1s in the simulator, and 5s in containers. A real system has its own, and yours 2s."},
 	)+`
 

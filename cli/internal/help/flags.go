@@ -11,10 +11,12 @@ import (
 
 // Keys of the annotations of commands and flags.
 const (
-	keyGroups   = "help.groups"   // of a command: a line for each Group, with a tab after the title
-	keyShared   = "help.shared"   // of a command: the subcommand whose flags it shows
-	keyPosition = "help.position" // of a command: its place in its group of commands
-	keyGeneral  = "help.general"  // of a flag: its description in the parent's help; empty: it is left out there
+	keyGroups    = "help.groups"    // of a command: a line for each Group, with a tab after the title
+	keyShared    = "help.shared"    // of a command: the subcommand whose flags it shows
+	keyEssential = "help.essential" // of a command: the names of the flags that its abridged page shows, between spaces
+	keyAbridged  = "help.abridged"  // of a command: not empty if its page is abridged
+	keyPosition  = "help.position"  // of a command: its place in its group of commands
+	keyGeneral   = "help.general"   // of a flag: its description in the parent's help; empty: it is left out there
 )
 
 func annotate(cmd *cobra.Command, key, value string) {
@@ -31,6 +33,14 @@ func annotate(cmd *cobra.Command, key, value string) {
 func Group(cmd *cobra.Command, title, flags string) {
 	annotate(cmd, keyGroups, cmd.Annotations[keyGroups]+title+"\t"+flags+"\n")
 }
+
+// Essential adds flags to those that the abridged page of cmd shows. flags has their names between spaces.
+func Essential(cmd *cobra.Command, flags string) {
+	annotate(cmd, keyEssential, cmd.Annotations[keyEssential]+" "+flags)
+}
+
+// Abridge makes the page of cmd show only its essential flags, and end with the command that shows all.
+func Abridge(cmd *cobra.Command) { annotate(cmd, keyAbridged, "true") }
 
 // Share makes the help of cmd show the flags of its subcommand sub, which stands for all of them.
 func Share(cmd, sub *cobra.Command) { annotate(cmd, keyShared, sub.Name()) }
@@ -79,6 +89,12 @@ func entries(cmd *cobra.Command) (all []entry) {
 		take("Flags", f.Name, "")
 	}
 	return all
+}
+
+// essentials returns those of the flags of cmd that Essential has named.
+func essentials(cmd *cobra.Command, flags []entry) []entry {
+	names := strings.Fields(cmd.Annotations[keyEssential])
+	return slices.DeleteFunc(slices.Clone(flags), func(f entry) bool { return !slices.Contains(names, f.name) })
 }
 
 // visibleFlags returns the flags that the help of cmd shows, each name once. --help is not

@@ -47,6 +47,10 @@ func PageWithin(columns int, cmd *cobra.Command, program string) string {
 	}
 	head := join(l.reflow(about), section("Usage", l.usage(cmd, program)), section("Examples", l.examples(named(cmd.Example))), l.subcommands(cmd, program))
 	flags := entries(cmd)
+	if cmd.Annotations[keyAbridged] != "" {
+		footer = fmt.Sprintf("These are the flags that most people need. %s --help shows all %d.", commandLine(cmd, program), len(flags))
+		flags = essentials(cmd, flags)
+	}
 	for i := range flags {
 		flags[i].row[1] = named(flags[i].row[1])
 	}
@@ -74,11 +78,16 @@ func naming(root *cobra.Command, program string) func(string) string {
 
 // usage returns the form of cmd's command line.
 func (l limit) usage(cmd *cobra.Command, program string) string {
-	words := append(strings.Fields(cmd.Use)[1:], "[flags]")
-	for c := cmd; c.HasParent(); c = c.Parent() {
-		words = slices.Insert(words, 0, c.Name())
+	arguments := append(strings.Fields(cmd.Use)[1:], "[flags]")
+	return l.wrap("  ", 6, commandLine(cmd, program)+" "+strings.Join(arguments, " "))
+}
+
+// commandLine returns the words that start cmd.
+func commandLine(cmd *cobra.Command, program string) string {
+	if !cmd.HasParent() {
+		return program
 	}
-	return l.wrap("  ", 6, program+" "+strings.Join(words, " "))
+	return commandLine(cmd.Parent(), program) + " " + cmd.Name()
 }
 
 // subcommands returns the sections with the subcommands of cmd. Those that share their flags

@@ -55,6 +55,7 @@ const (
 	yields                           // a target with its own flag of this name lacks it, even if that is an enum
 	absent                           // set by adapt: the form lacks it
 	common                           // see Flag.Common
+	essential                        // see Flag.Essential
 	positive                         // 0 is refused, since it stands for the default
 	private                          // it may hold a password, so a Job's annotation leaves it out
 	injects                          // it concerns faults, so --at excludes it
@@ -80,6 +81,9 @@ func not(match func(Flag) bool) func(Flag) bool { return func(f Flag) bool { ret
 
 // Common reports whether other commands have f too. Package cli defines such a flag, and copies its value with Set.
 func (f Flag) Common() bool { return f.has(common) }
+
+// Essential reports whether most users need f, so that -h shows it.
+func (f Flag) Essential() bool { return f.has(essential) }
 
 // A Form is a command with its target. It decides which flags exist, and their defaults and descriptions.
 type Form struct {

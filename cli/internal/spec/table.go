@@ -19,36 +19,39 @@ const (
 	ProgramSeedLimit = 10 * time.Minute // default of --seed-limit with --bin, whose runs may take place in real time
 )
 
+// OwnGroup is the heading of the flags that name a user's system and its client.
+const OwnGroup = "Your own system"
+
 // table has all flags of run and hunt, except for those that a target declares. A row without a scope
 // decides the run. A target's flag replaces the row of its name. A new row needs the trait yields, so that this holds for an enum too.
 var table = slices.Concat(
 	group("Main flags", []Flag{{
 		Name: "world", field: func(s *Spec) any { return &s.World },
-		traits: hiddenForReal | starts, adapt: adaptWorld,
+		traits: essential | hiddenForReal | starts, adapt: adaptWorld,
 	}, {
 		Name: "time-limit", field: func(s *Spec) any { return &s.Base.TimeLimit },
-		traits: positive, adapt: adaptTimeLimit,
+		traits: essential | positive, adapt: adaptTimeLimit,
 		Usage: "duration of the load and the faults, such as 30s (default 1m in containers, 20s or more in sim)",
 	}, {
 		Name: "nodes", field: func(s *Spec) any { return &s.Base.Nodes },
-		traits: positive | starts | declares, adapt: adaptNodes,
+		traits: essential | positive | starts | declares, adapt: adaptNodes,
 		Usage: "number of nodes",
 	}, {
 		Name: "workload", field: func(s *Spec) any { return &s.Base.Workload },
-		traits: drawsOps, adapt: adaptWorkload,
+		traits: essential | drawsOps, adapt: adaptWorkload,
 	}, {
 		Name: "model", field: func(s *Spec) any { return &s.Base.Model },
 		traits: yields | drawsOps, adapt: adaptModel,
 		Usage: "consistency model to check, such as causal or sequential for registers (default: the target's own guarantees)",
 	}, {
 		Name: "nemesis", Value: "KINDS", field: func(s *Spec) any { return &s.Nemesis },
-		traits: injects | drawsFaults, initial: "all", List: true, adapt: adaptNemesis,
+		traits: essential | injects | drawsFaults, initial: "all", List: true, adapt: adaptNemesis,
 	}, {
 		Name: "bug", field: func(s *Spec) any { return &s.Base.Bug },
-		traits: hiddenForReal | notForPrograms, adapt: adaptBug,
+		traits: essential | hiddenForReal | notForPrograms, adapt: adaptBug,
 	}, {
 		Name: "seed", field: func(s *Spec) any { return &s.Seed },
-		traits: runOnly,
+		traits: essential | runOnly,
 		Usage:  "seed of the faults and load; in sim, of the whole run (default: random)",
 	}, {
 		Name: "swarm", field: func(s *Spec) any { return &s.Swarm },
@@ -56,11 +59,11 @@ var table = slices.Concat(
 		Usage:  "derive random values from --seed for the flags that you omit, as a hunt does; use it to repeat a hunt's run",
 	}, {
 		Name: "seeds", field: func(s *Spec) any { return &s.Search.Seeds },
-		scope: ofSearch, traits: huntOnly | positive, initial: "1000",
+		scope: ofSearch, traits: essential | huntOnly | positive, initial: "1000",
 		Usage: "stop after N runs, each with its own seed, even if --for has time left",
 	}, {
 		Name: "for", field: func(s *Spec) any { return &s.Search.For },
-		scope: ofSearch, traits: huntOnly | positive,
+		scope: ofSearch, traits: essential | huntOnly | positive,
 		Usage: "wall-clock time after which the hunt ends, such as 10m (default: no limit)",
 	}}),
 	group("Search", []Flag{{
@@ -73,7 +76,7 @@ var table = slices.Concat(
 		Usage: "parallel runs (default: one for each available core; in containers, as many as the machine's load allows)",
 	}, {
 		Name: "keep-going", field: func(s *Spec) any { return &s.Search.KeepGoing },
-		scope: ofSearch, traits: huntOnly,
+		scope: ofSearch, traits: essential | huntOnly,
 		Usage: "continue after an invalid run, save all such runs, and group them by symptom",
 	}, {
 		Name: "known", Value: "FILE", field: func(s *Spec) any { return &s.Search.Known },
@@ -188,11 +191,11 @@ var table = slices.Concat(
 	}, {
 		Name: "recovery", field: func(s *Spec) any { return &s.Base.Recovery },
 		traits: positive,
-		Usage:  "time that the system gets to recover after all faults are healed, before the final operations, such as reads of all keys (default 10s)",
+		Usage:  "time that the system gets to recover after all faults are healed, before the final operations, such as reads of all keys (default 10s; with --at often 100ms, see the help topic timing)",
 	}, {
 		Name: "max-outage", field: func(s *Spec) any { return &s.MaxOutage },
 		traits: yields,
-		Usage:  "longest time for which the reads or the writes of any part of the data may fail; with 0, no request may fail. Time does not count while torture has taken a majority or a whole service away (default: no limit)",
+		Usage:  "longest time for which the reads or the writes of any part of the data may fail or hang. With 0, no request may fail, and one may wait only until --timeout. Time does not count while torture has taken a majority or a whole service away (default: no limit)",
 	}, {
 		Name: "quiet-time", field: func(s *Spec) any { return &s.Base.Quiet },
 		traits: injects,
@@ -206,10 +209,10 @@ var table = slices.Concat(
 		traits: positive | starts,
 		Usage:  "make each fsync take this long, to imitate a slow disk; in the simulator or in a real system",
 	}}),
-	group("Containers", []Flag{{
+	group(OwnGroup, []Flag{{
 		Name: "compose", Value: "FILE", field: func(s *Spec) any { return &s.System.Compose },
-		traits: ownOnly | starts,
-		Usage:  "test your own system: the services of this compose file or directory; repeat it for override files",
+		traits: essential | ownOnly | starts,
+		Usage:  "test the services of this compose file or directory; repeat it for override files",
 	}, {
 		Name: "env-file", Value: "FILE", field: func(s *Spec) any { return &s.System.EnvFiles },
 		traits: ownOnly | starts | yields,
@@ -220,13 +223,14 @@ var table = slices.Concat(
 		Usage:  "with --compose: also run the services of this profile; can be repeated",
 	}, {
 		Name: "client", Value: "COMMAND", field: func(s *Spec) any { return &s.System.Client },
-		traits: realOnly | private,
+		traits: essential | realOnly | private,
 		Usage:  "your client program, a shell command: JSON lines on stdin and stdout; or a URL such as postgres://USER:PASSWORD@/DATABASE, which selects a built-in client (default: the built-in client of a compose file's database)",
 	}, {
 		Name: "client-in", Value: "SERVICE", field: func(s *Spec) any { return &s.System.ClientIn },
 		traits: realOnly | starts,
 		Usage:  "run the client in a container of this service or image, on the nodes' network",
-	}, {
+	}}),
+	group("Containers", []Flag{{
 		Name: "image", Value: "REF", field: func(s *Spec) any { return &s.System.Image },
 		traits: realOnly | starts,
 		Usage:  "image of all nodes",
@@ -269,13 +273,13 @@ var table = slices.Concat(
 		Name: "binary", Value: "FILE", field: func(s *Spec) any { return &s.Common.Binary },
 		scope: ofMachine, traits: common | starts,
 	}}),
-	group("Your own system", []Flag{{
+	group(OwnGroup, []Flag{{
 		Name: "at", Value: "HOST:PORT,…", field: func(s *Spec) any { return (*addressList)(&s.System.At) },
-		traits: ownOnly, adapt: adaptAt,
+		traits: essential | ownOnly, adapt: adaptAt,
 		Usage: "test a running system at these addresses, or at a URL that begins with postgres://, mysql://, redis://, redis+sentinel:// or etcd://, and needs no --client. The test writes to it. It has no faults, unless you pass --fault",
 	}, {
 		Name: "fault", Value: "COMMAND", field: func(s *Spec) any { return &s.Drill.Fault },
-		traits: ownOnly | private | yields,
+		traits: essential | ownOnly | private | yields,
 		Usage:  "with --at: a shell command that causes a fault, such as a failover. Each run executes it once, after a quarter of --time-limit",
 	}, {
 		Name: "heal", Value: "COMMAND", field: func(s *Spec) any { return &s.Drill.Heal },
@@ -292,7 +296,7 @@ var table = slices.Concat(
 	}}),
 	group("Input and output", []Flag{{
 		Name: "dry-run", field: func(s *Spec) any { return &s.DryRun },
-		scope: ofOutput, traits: yields,
+		scope: ofOutput, traits: essential | yields,
 		Usage: "validate files and flags, and print the plan; starts nothing, and needs no Docker",
 	}, {
 		Name: "junit", Value: "FILE", field: func(s *Spec) any { return &s.Common.JUnit },
@@ -305,10 +309,10 @@ var table = slices.Concat(
 		scope: ofMachine, traits: common,
 	}, {
 		Name: "json", field: func(s *Spec) any { return &s.Common.JSON },
-		scope: ofOutput, traits: common,
+		scope: ofOutput, traits: essential | common,
 	}, {
 		Name: "verbose", field: func(s *Spec) any { return &s.Common.Verbose },
-		scope: ofSearch, traits: common,
+		scope: ofSearch, traits: essential | common,
 	}, {
 		Name: "max-record", field: func(s *Spec) any { return (*Size)(&s.Common.Limits.Record) },
 		scope: ofReader, traits: common,
