@@ -65,8 +65,8 @@ type Anomaly struct {
 	Why  string `json:"why"`            // one sentence that explains the anomaly and names its Ops
 	Key  string `json:"key,omitempty"`  // key of the object, if the history has several objects
 	File string `json:"file,omitempty"` // name of a drawing of the anomaly in the run's directory, if there is one
-	// Part names the checker that found the anomaly, if the function All combined several
-	// checkers into one. For example, "register/linearizable" is the checker
+	// Part names the checker that found the anomaly, if several checkers were combined
+	// into one; see All. For example, "register/linearizable" is the checker
 	// linearizable, a part of the combined checker register. Part is empty if the
 	// Result's own checker found the anomaly.
 	Part string `json:"part,omitempty"`
@@ -86,24 +86,25 @@ type Anomaly struct {
 
 // Result is a verdict with its reasons. The same history always has the same Result.
 type Result struct {
-	Checker   string         `json:"checker"`
-	Verdict   Verdict        `json:"verdict"`
-	Anomalies []Anomaly      `json:"anomalies,omitempty"` // violations of guarantees, at most CasesMax of each kind; never empty if the verdict is Invalid
-	Truncated map[string]int `json:"truncated,omitempty"` // number of anomalies left out because of CasesMax, by kind
+	Checker   string         `json:"checker"`             // name of the checker
+	Verdict   Verdict        `json:"verdict"`             // valid, invalid, unknown or vacuous
+	Anomalies []Anomaly      `json:"anomalies,omitempty"` // violations of guarantees, or what makes a run vacuous; at most CasesMax of each kind; never empty if the verdict is invalid
+	Truncated map[string]int `json:"truncated,omitempty"` // number of anomalies that the list leaves out, by kind; see CasesMax
 	// Permitted are anomalies that the system never promised to avoid. They do not affect
 	// the verdict.
 	Permitted []Anomaly      `json:"permitted,omitempty"`
-	Why       string         `json:"why,omitempty"`   // reason of an Unknown or Vacuous verdict
+	Why       string         `json:"why,omitempty"`   // reason of an unknown or vacuous verdict
 	Stats     map[string]any `json:"stats,omitempty"` // numbers that the checker counted, by name
 	// Reasons has the sentences of Why one by one, each with a code for programs. It is empty if Why
 	// is a single sentence of a checker. A checker need not set it.
 	Reasons []Reason `json:"reasons,omitempty"`
-	// Unproven is the reason why a Valid verdict is no proof, with the remedy: the checker
+	// Unproven is the reason why a valid verdict is no proof, with the remedy: the checker
 	// found no anomaly, but its search was incomplete. It is empty if the verdict is exact.
 	// A built-in checker sets it only if the user has asked for less than a proof, as by the
-	// option exact=false. If any other checker sets it, the run or file is Unknown.
+	// option exact=false. If any other checker sets it, the run or file is unknown.
 	Unproven string `json:"unproven,omitempty"`
-	// ExcusedKinds are the kinds of the anomalies that Excuse or ExcuseSome has removed, also from parts.
+	// ExcusedKinds are the kinds of the anomalies that did not count, as on an overloaded machine.
+	// Excuse or ExcuseSome has removed them, also from parts.
 	ExcusedKinds []string `json:"excused,omitempty"`
 	// Table has the main numbers for the report. The first row has the column names.
 	Table [][]string `json:"table,omitempty"`
@@ -111,12 +112,12 @@ type Result struct {
 	Checked   []string `json:"checked,omitempty"`
 	Unchecked []string `json:"unchecked,omitempty"` // related properties that the checker did not judge
 	// Not are the weakest consistency models that the anomalies rule out, permitted ones
-	// included. AlsoNot are the stronger models. Only checkers of transactions and
+	// included. Only checkers of transactions and
 	// key-value set them.
 	Not     []string `json:"not,omitempty"`
-	AlsoNot []string `json:"also-not,omitempty"`
-	// Parts are the results of the single checkers, if the function All combined several
-	// into one. Their anomalies, files and lists of properties are only in the combined
+	AlsoNot []string `json:"also-not,omitempty"` // the stronger models, which they rule out too
+	// Parts are the results of the single checkers, if several were combined into one;
+	// see All. Their anomalies, files and lists of properties are only in the combined
 	// Result.
 	Parts []Result `json:"parts,omitempty"`
 	// Files are drawings and other files for the run's directory: their contents by file

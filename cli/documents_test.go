@@ -164,7 +164,7 @@ func TestPagesAreWhole(t *testing.T) {
 		want := section("commands.md", c.Name())
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if !f.Hidden {
-				want("\n\\| `(-., )?--" + f.Name + "[ `[]")
+				want("\n(\\| |As for .*)`(-., )?--" + f.Name + "[ `[]")
 			}
 		})
 	}

@@ -17,22 +17,21 @@ func writeCheckers(_ *testing.T, p *page) {
 [Checkers](../checkers.md) explains how a history is judged.`)
 	known := append(catalogue(), programs.Target()).Checkers()
 	slices.SortFunc(known, func(a, b checker.Declaration) int { return strings.Compare(a.Name, b.Name) })
-	var index []row
+	var names []string
 	for _, d := range known {
-		property, _, _ := strings.Cut(d.Doc, ": ")
-		index = append(index, row{links("", d.Name), inline(property)})
+		names = append(names, d.Name)
 	}
-	p.table(row{"Checker", "Property that it checks"}, index)
+	p.text("%s.", links("", names...))
 	for _, d := range known {
 		property, operations, _ := strings.Cut(d.Doc, ": ")
 		p.text("## %s\n\n%s", d.Name, sentence(property))
 		if operations != "" {
 			p.text("Operations: %s.", inline(operations))
 		}
-		if slices.Contains(known.Names(), d.Name) {
-			p.listing("sh", strings.TrimSpace("torture check FILE --checker "+d.Name+" "+d.Example))
-		} else {
+		if !slices.Contains(known.Names(), d.Name) {
 			p.text("Only a run has this checker, so `--checker` cannot select it.")
+		} else if d.Example != "" {
+			p.listing("sh", "torture check FILE --checker "+d.Name+" "+d.Example)
 		}
 		var options []row
 		for _, name := range slices.Sorted(maps.Keys(d.Options)) {

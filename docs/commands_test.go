@@ -51,7 +51,12 @@ func writeCommand(t *testing.T, p *page, name string, common []row) {
 	}
 	p.text("## %s", name)
 	var subcommands []row
+	var flags []table
 	for _, s := range helpOf(t, name) {
+		if flags != nil && !s.hasFlags() {
+			p.tableOnce(name, flags...)
+			flags = nil
+		}
 		switch {
 		case s.title == "Topics" || strings.HasPrefix(s.prose, "EXIT STATUS: 0 valid, 1 invalid"):
 			// The topics have a section of their own, and the usual exit codes another page.
@@ -63,8 +68,8 @@ func writeCommand(t *testing.T, p *page, name string, common []row) {
 			subcommands = s.rows()
 		case strings.HasPrefix(s.title, "Targets") || strings.HasPrefix(s.title, "Real systems"):
 			p.text("%s: %s.", s.title, links("targets.md", strings.Split(oneLine(strings.Join(s.lines, " ")), ", ")...))
-		case s.title != "" && strings.HasPrefix(s.lines[0], "-"):
-			p.table(row{s.title, "Meaning"}, described(slices.DeleteFunc(s.rows(), isCommon)))
+		case s.hasFlags():
+			flags = append(flags, table{row{s.title, "Meaning"}, described(slices.DeleteFunc(s.rows(), isCommon))})
 		default:
 			if s.prose != "" {
 				p.text("%s", inline(s.prose))
@@ -74,6 +79,7 @@ func writeCommand(t *testing.T, p *page, name string, common []row) {
 			}
 		}
 	}
+	p.tableOnce(name, flags...)
 	for _, sub := range subcommands {
 		writeCommand(t, p, name+" "+sub[0], common)
 	}
@@ -101,6 +107,9 @@ func helpOf(t *testing.T, command string) (all []helpSection) {
 	}
 	return all
 }
+
+// hasFlags reports whether s is a group of flags.
+func (s helpSection) hasFlags() bool { return s.title != "" && strings.HasPrefix(s.lines[0], "-") }
 
 // rows returns the names and descriptions of a section that is a table, as plain text.
 func (s helpSection) rows() (all []row) {

@@ -32,6 +32,7 @@ var generators = map[string]func(*testing.T, *page){
 	"limits.md":    writeLimits,
 	"records.md":   writeRecords,
 	"requests.md":  writeRequests,
+	"results.md":   writeResults,
 	"targets.md":   writeTargets,
 }
 

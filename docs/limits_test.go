@@ -13,7 +13,7 @@ import (
 
 // limits has the rows of the tables in limits.md: the quantity, its limit, and what happens beyond it.
 // A line without a | names the area of the following ones. {FILE NAME} stands for the value of a
-// constant, and {FILE NAME bytes} for it as a size.
+// constant, and {FILE NAME bytes} for it as a size. For {DIR NAME time}, see withDeadlines.
 const limits = `
 files
 size of a line, event or JSON document in a history, run or schedule | {histories/store/limits.go RecordDefault bytes} | Refused. '--max-record' raises the limit up to {histories/store/limits.go RecordMax bytes}. 'run.json' may have a quarter of the limit.
@@ -74,8 +74,6 @@ timers that fire at one node in one second | {internal/sim/budget.go timersMax} 
 events that wait for a busy node in the simulator | {internal/sim/service.go inboxMax} | Further events are lost or fail.
 total size of the reads of a growing collection, plus {internal/run/reads.go readBytesPerOp} bytes per operation | {internal/run/reads.go readBytesAtFirst bytes} | Clients skip reads, except the final reads. '--read-share' lifts the limit.
 acknowledged adds to each set, with '--at' and a built-in client or the variant 'several-sets' | {internal/run/freshsets.go fullSet} | The load moves on to new keys, unless a set is out or the run has '--judge'.
-time for which the final reads wait for data that still arrives | '--recovery' plus 20 times '--timeout' | The verdict is UNKNOWN. A queue's drain has at least {internal/targets/workload/waits.go drainRecoveries} times '--recovery'. Without '--recovery', 'eventual-set' waits {internal/targets/workload/waits.go redeliveryFactor} times as long.
-the same in the workload 'jobs' | twice '--recovery' plus {internal/targets/workload/waits.go backlogTimeouts} times '--timeout' | The verdict is UNKNOWN.
 size of a node's log, and of the log of its clients | {internal/blackbox/runlog/runlog.go Limit bytes} | The middle of the log is cut out.
 length of a line in a log | {checker/health/logs.go logLineMax bytes} | The rest of the line is not searched for patterns.
 size of a node's data that is saved with the run | {docker/internal/cluster/native_disk.go diskMax bytes} | The rest of the data is not saved.
@@ -88,6 +86,18 @@ compressed size of the Kubernetes Secret of a hunt | {internal/hunt/kube/pod/sec
 connections of a run to a running PostgreSQL or MySQL, beyond one for each client | {internal/blackbox/database/sqlclient/tally.go spareMax} | Operations fail until a connection ends.
 the same at Redis or etcd, beyond those that the clients need | {internal/blackbox/database/connections.go SpareConnections} | Operations fail until a connection ends.
 rounds that 'hunt --at' keeps for each workload and result | {internal/hunt/clusters/soak.go examplesMax} | Further rounds are counted, and their runs are deleted.
+deadlines
+time for the final operations of a real system to succeed | {internal/run finalPatience time} | The anomaly is 'no-recovery'.
+time for the recovery check; up to twice as long while its results improve or are inconclusive | {internal/run finalPatience time} | The anomaly is 'no-recovery'.
+time to serve the load again after the last fault, for an application, in a drill, or with '--max-outage' | {internal/run underLoad time} | The system has not recovered.
+time for replicas to catch up; '--recovery' more if the pause before the final operations may end early | {internal/run extendedPatience time} | The anomaly is 'replica-stuck'.
+time for which the final reads wait for data or effects that still arrive; '--recovery' more in the same case | {internal/run extendedPatience time} | The verdict is UNKNOWN. A queue's drain has at least {internal/targets/workload/waits.go drainRecoveries} × '--recovery'. Without '--recovery', 'eventual-set' waits {internal/targets/workload/waits.go redeliveryFactor} times as long.
+time for which the workload 'jobs' waits for jobs that still finish | {internal/targets/workload awaitBacklog time} | The verdict is UNKNOWN. A missing job is 'lost' after four fifths of this time.
+time in which no job finishes after the load | '--recovery' + {targets reconnectMax time} | The anomaly is 'stalled-worker'. Four fifths of the wait for jobs also suffice.
+time for which a node fails after an overload and a further {internal/checker/overload margin time} | {internal/run Outlast_field time} | The overload does not excuse it.
+time for which one kind of request gets only prompt errors | {internal/run/verdict streakMin time}, and {internal/run/verdict/prompt.go streakRecoveries} × '--recovery' | An overload does not excuse it.
+time for which a step of an upgrade waits for another fault to end | '--recovery' + {nemesis stagePause time} | The upgrade goes on.
+time for which nodes may refuse a command under 'members' or 'admin' | {docker/admin_foreign.go refusalTimeouts} × '--timeout' | The attempt has failed. An 'add' or 'undo' is tried again later.
 faults
 duration of the command of '--fault' or '--heal' | {internal/nemesis/drill/drill.go commandMinutes} minutes, or '--time-limit' if that is longer | The command is killed, and the run has no verdict.
 output of such a command | {internal/system/child/log.go tailBytes bytes} | The history has only its end.
@@ -126,7 +136,7 @@ type area struct {
 
 // areas returns the limits, with the values of their constants.
 func areas(t *testing.T) (all []area) {
-	filled := placeholder.ReplaceAllStringFunc(limits, func(text string) string {
+	filled := placeholder.ReplaceAllStringFunc(withDeadlines(t, limits), func(text string) string {
 		m := placeholder.FindStringSubmatch(text)
 		return amount(constantIn(t, "../"+m[1], m[2]), m[3] != "")
 	})
@@ -151,6 +161,9 @@ The size of a history in bytes and the number of its keys have no limit. The fil
 of a run last.`)
 	for _, a := range areas(t) {
 		p.text("## %s", capital(a.name))
+		if a.name == "deadlines" {
+			p.text("The times in parentheses are for `--recovery %v` and `--timeout %v`, the defaults for your own system in containers.", usualRecovery, usualTimeout)
+		}
 		p.table(row{"Quantity", "Limit", "Beyond the limit"}, a.rows)
 	}
 }

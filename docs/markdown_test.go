@@ -11,10 +11,19 @@ import (
 )
 
 // A page collects the blocks of a Markdown document.
-type page struct{ blocks []string }
+type page struct {
+	blocks []string
+	homes  map[string]string // for each row that tableOnce has added, the heading of its section
+}
 
 // A row has the cells of a table's line, in Markdown.
 type row []string
+
+// A table has rows under a head.
+type table struct {
+	head row
+	rows []row
+}
 
 func (p *page) String() string { return strings.Join(p.blocks, "\n\n") + "\n" }
 
@@ -47,6 +56,31 @@ func (p *page) table(head row, rows []row) {
 		lines = append(lines, line)
 	}
 	p.text("%s", strings.Join(lines, "\n"))
+}
+
+// tableOnce adds tables to the section with this heading. A row that an earlier section has is left out, and a
+// line after the tables refers to that section. The first word of a row names it.
+func (p *page) tableOnce(heading string, tables ...table) {
+	if p.homes == nil {
+		p.homes = map[string]string{}
+	}
+	var references []row
+	for _, t := range tables {
+		var fresh []row
+		for _, r := range t.rows {
+			key := strings.Join(r, "|")
+			if p.homes[key] == "" {
+				p.homes[key], fresh = heading, append(fresh, r)
+			} else {
+				name, _, _ := strings.Cut(strings.Trim(r[0], "`"), " ")
+				references = append(references, row{p.homes[key], code(name)})
+			}
+		}
+		p.table(t.head, fresh)
+	}
+	for _, r := range merged(references, 1, ", ") {
+		p.text("As for %s: %s.", links("", r[0]), r[1])
+	}
 }
 
 // merged joins the rows that differ only in one column. That cell then lists their values.
@@ -129,6 +163,17 @@ func capital(text string) string {
 func sentence(text string) string { return inline(capital(strings.TrimSuffix(text, ".")) + ".") }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+func TestTableOnceRefersToEarlierRows(t *testing.T) {
+	var p page
+	head := row{"Flag", "Meaning"}
+	p.tableOnce("run", table{head, []row{{"`--a N`", "same"}, {"`--b`", "one"}}})
+	p.tableOnce("hunt", table{head, []row{{"`--a N`", "same"}, {"`--b`", "other"}}})
+	want := "| `--b` | one |\n\n| Flag | Meaning |\n| --- | --- |\n| `--b` | other |\n\nAs for [`run`](#run): `--a`.\n"
+	if got := p.String(); !strings.HasSuffix(got, want) {
+		t.Errorf("got\n%s\nwant the end\n%s", got, want)
+	}
+}
 
 func TestInline(t *testing.T) {
 	for text, want := range map[string]string{

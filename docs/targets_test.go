@@ -18,6 +18,7 @@ func writeTargets(_ *testing.T, p *page) {
 'torture targets show NAME' prints them too.
 
 * '--aim' and '--budget' accept the roles. '--nodes' changes the number of nodes in the role that is marked as variable.
+* A brief restart does not count against the node budget, so all nodes may restart at once.
 * A permitted anomaly is listed in the report, and leaves the run valid.
 * '--bug NAME' plants a bug. 'torture selftest' verifies that each bug is found, by one of the listed anomalies.`)
 	var index []row
@@ -78,7 +79,7 @@ func writeGuarantees(p *page, t targets.Target) {
 		permits = append(permits, row{links("anomalies.md", a.Anomaly), inline(a.Doc), flagsOf(t, a.When), code(a.Under...)})
 	}
 	p.text("### Workloads and guarantees of %s", t.Name)
-	p.table(row{"Workload", "Description"}, workloads)
+	p.tableOnce(t.Name, table{row{"Workload", "Description"}, workloads})
 	p.table(row{"Guarantee", "Workloads", "Only with", "Under faults"}, merged(merged(promises, 1, ", "), 2, " or "))
 	p.table(row{"Requests that are served while other nodes are out of service", "Only with"}, merged(services, 1, " or "))
 	p.table(row{"Permitted anomaly", "Reason", "Only with", "Only after one of these faults"}, merged(permits, 2, " or "))
@@ -93,7 +94,7 @@ func writeFaults(p *page, t targets.Target) {
 		p.text("Under `power`, the guarantees hold only with these values of `--writeback`: %s.", code(t.Writebacks...))
 	}
 	if t.BriefRestart > 0 {
-		p.text("A restart of up to %s does not count against the node budget, so all nodes may restart at once.", t.BriefRestart)
+		p.text("Brief restarts last up to %s.", t.BriefRestart)
 	}
 	var rows []row
 	for _, a := range t.Admin {

@@ -14,17 +14,17 @@ const ManifestVersion = 5
 // Manifest holds all parameters of a run, so that the run can be repeated. It is stored as
 // run.json.
 type Manifest struct {
-	Version  int               `json:"version"` // version of the format, see ManifestVersion
-	ID       string            `json:"id"`      // name of the run and of its directory
-	Target   string            `json:"target"`
-	Workload string            `json:"workload"`
+	Version  int               `json:"version"`         // version of the format; see ManifestVersion
+	ID       string            `json:"id"`              // name of the run and of its directory
+	Target   string            `json:"target"`          // name of the system under test
+	Workload string            `json:"workload"`        // what the clients do
 	Model    string            `json:"model,omitempty"` // consistency model of transactions; "": the workload takes none
-	Bug      string            `json:"bug,omitempty"`
+	Bug      string            `json:"bug,omitempty"`   // the planted bug
 	Flags    map[string]string `json:"flags,omitempty"` // flags of the system under test, such as reads=index
-	World    string            `json:"world"`           // where the nodes run: sim (simulator), docker (containers), external (without torture) or explore (see Explored)
-	Seed     uint64            `json:"seed"`
-	Nodes    int               `json:"nodes"`
-	Clients  int               `json:"clients"`
+	World    string            `json:"world"`           // where the nodes run: sim (simulator), docker (containers), external (without torture) or explore
+	Seed     uint64            `json:"seed"`            // seed of the faults and the load
+	Nodes    int               `json:"nodes"`           // number of nodes
+	Clients  int               `json:"clients"`         // number of clients
 
 	System    bool     `json:"system,omitempty"`    // the nodes were not written for torture; system.json declares them
 	Services  []string `json:"services,omitempty"`  // service of each node, if a compose file or an image is the target
@@ -109,7 +109,7 @@ type Manifest struct {
 	Args     []string  `json:"args,omitempty"`     // the command line
 	Revision string    `json:"revision,omitempty"` // revision of torture's source, with "+dirty" if it was changed
 	Build    string    `json:"build,omitempty"`    // first digits of the program's SHA-256
-	Started  time.Time `json:"started"`
+	Started  time.Time `json:"started"`            // time of day at the start
 }
 
 // Drill has the shell commands of a drill, with their secrets masked. They serve only the reader: torture never

@@ -13,9 +13,9 @@ const vacuousSeedsMin = 3
 
 // A FaultTally counts the seeds that drew one kind of fault. A seed counts even if its run never injected or verified that fault.
 type FaultTally struct {
-	Kind    string `json:"kind"`
-	Seeds   int    `json:"seeds"`
-	Vacuous int    `json:"vacuous,omitempty"`
+	Kind    string `json:"kind"`              // the kind of fault
+	Seeds   int    `json:"seeds"`             // number of seeds that had it
+	Vacuous int    `json:"vacuous,omitempty"` // number of vacuous ones among them
 	// Example is the lowest vacuous seed. It is set only if all seeds are vacuous.
 	Example Reason `json:"example,omitzero"`
 	Run     string `json:"run,omitempty"` // the directory of Example, if it was kept

@@ -18,9 +18,9 @@ const noFault = "none"
 // An OutageTally describes the outages that began under one kind of fault, or after it. Each fault counts once,
 // with its longest outage of reads or of writes. Faults without an outage do not count.
 type OutageTally struct {
-	Median    time.Duration `json:"median"`
-	Worst     time.Duration `json:"worst"`
-	WorstSeed uint64        `json:"worst-seed"`
+	Median    time.Duration `json:"median"`     // their median length
+	Worst     time.Duration `json:"worst"`      // the greatest length
+	WorstSeed uint64        `json:"worst-seed"` // the seed of that outage
 	// Lengths has the number of outages of each length, rounded to three digits, so that tallies can be added.
 	Lengths map[time.Duration]int `json:"lengths"`
 }

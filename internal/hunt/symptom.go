@@ -16,11 +16,11 @@ import (
 // A Symptom is one way in which a run is invalid, or a standstill. Runs that show one defect tend to have the same
 // Anomaly, Shape, Cause and Service.
 type Symptom struct {
-	Anomaly string `json:"anomaly"` // its kind
+	Anomaly string `json:"anomaly"` // the kind of anomaly
 	// Standstill is true if the symptom is no anomaly, but leaves a checker without a verdict because the system stood still.
 	// Anomaly is then "standstill", and Cause is the path of the checker. A standstill follows no other symptom.
 	Standstill bool `json:"standstill,omitempty"`
-	// Shape is the shape of the damage, such as "tail" if all writes after some time are missing. It is "" if no shape applies.
+	// Shape is the pattern of the damage, such as "tail" if all writes after some time are missing. It is "" if no pattern applies.
 	Shape string `json:"shape,omitempty"`
 	// Service is the service that crashed or does not recover, in a system with different services.
 	Service string `json:"service,omitempty"`

@@ -16,38 +16,38 @@ import (
 
 // Tally is the result of a hunt. --json prints its fields, and the groups of its failures.
 type Tally struct {
-	Verdict checker.Verdict `json:"verdict"` // set at the end of the hunt
-	State   store.State     `json:"state"`
-	Asked   int             `json:"asked"` // maximum number of seeds
-	Seeds   int             `json:"seeds"` // seeds that were judged
-	Valid   int             `json:"valid"`
-	Invalid int             `json:"invalid"`
+	Verdict checker.Verdict `json:"verdict"`         // valid, invalid, unknown or vacuous; set at the end of the hunt
+	State   store.State     `json:"state"`           // how the hunt ended, as for a run
+	Asked   int             `json:"asked"`           // maximum number of seeds
+	Seeds   int             `json:"seeds"`           // seeds that were judged
+	Valid   int             `json:"valid"`           // number of valid seeds
+	Invalid int             `json:"invalid"`         // number of invalid seeds
 	Known   int             `json:"known,omitempty"` // seeds with only known symptoms; Invalid and Unknown leave them out
-	Vacuous int             `json:"vacuous"`
-	Unknown int             `json:"unknown"`
-	Failed  int             `json:"failed"`
-	Twice   int             `json:"twice"` // seeds run twice and compared
-	Ops     int             `json:"ops"`
-	Steps   uint64          `json:"steps"`
-	Virtual time.Duration   `json:"virtual"`
-	Elapsed time.Duration   `json:"elapsed"`
-	Found   []Seed          `json:"found,omitempty"`
+	Vacuous int             `json:"vacuous"`         // number of vacuous seeds
+	Unknown int             `json:"unknown"`         // number of unknown seeds
+	Failed  int             `json:"failed"`          // number of seeds that ended with an error
+	Twice   int             `json:"twice"`           // seeds run twice and compared
+	Ops     int             `json:"ops"`             // events in all histories
+	Steps   uint64          `json:"steps"`           // events that simulated nodes have handled
+	Virtual time.Duration   `json:"virtual"`         // simulated time
+	Elapsed time.Duration   `json:"elapsed"`         // real time
+	Found   []Seed          `json:"found,omitempty"` // the invalid seeds, each with "seed", "kinds" of anomalies, "why", "run" and "repeat"
 	// number of seeds for each kind of permitted anomaly
 	Permitted  map[string]int   `json:"permitted,omitempty"`
-	Gaps       *Gaps            `json:"gaps,omitempty"` // crash points in seeds with kills or power losses
-	WhyFailed  []Reason         `json:"why-failed,omitempty"`
-	WhyUnknown []Reason         `json:"why-unknown,omitempty"`
-	WhyVacuous []Reason         `json:"why-vacuous,omitempty"` // for the first few
+	Gaps       *Gaps            `json:"gaps,omitempty"`        // crash points in seeds with kills or power losses
+	WhyFailed  []Reason         `json:"why-failed,omitempty"`  // examples of failed seeds, each with "seed", "why" and the command to "repeat" it
+	WhyUnknown []Reason         `json:"why-unknown,omitempty"` // the same for unknown seeds
+	WhyVacuous []Reason         `json:"why-vacuous,omitempty"` // the same for the first few vacuous seeds
 	Run        *conduct.Outcome `json:"run,omitempty"`         // the first seed found, kept as a run
 	Shrunk     *conduct.Outcome `json:"shrunk,omitempty"`      // its smallest part that still fails
 
 	// Unproven is the number of valid seeds in which the search of a checker was incomplete. Valid includes them.
 	Unproven    int            `json:"unproven,omitempty"`
 	UnprovenBy  map[string]int `json:"unproven-by,omitempty"`  // number of these seeds for each checker
-	WhyUnproven []Reason       `json:"why-unproven,omitempty"` // for the first few
+	WhyUnproven []Reason       `json:"why-unproven,omitempty"` // the reasons for the first few
 	// SecondTries is the number of seeds, or of shards in pods, that were begun again.
 	SecondTries  int      `json:"second-tries,omitempty"`
-	WhySecondTry []Reason `json:"why-second-try,omitempty"`
+	WhySecondTry []Reason `json:"why-second-try,omitempty"` // the reasons for these tries
 	// Excused has the number of seeds for each kind of anomaly that an overloaded machine has excused.
 	Excused map[string]int `json:"excused,omitempty"`
 

@@ -36,8 +36,8 @@ const (
 
 // A Stage has the requests of the load while the cluster was old, mixed or new.
 type Stage struct {
-	Name string `json:"name"`
-	// Requests is the number of those that count. Failures describes those of them that failed.
+	Name string `json:"name"` // old, mixed or new
+	// Requests is the number of requests that count. The failed ones are among them.
 	Requests int `json:"requests"`
 	Failures
 	// Disturbed describes the failures that do not count, since they met a migration, a step or another fault.

@@ -47,17 +47,17 @@ type Outage struct {
 	// Others is the number of further such parts that were out during all of it.
 	Others int `json:"other-parts,omitempty"`
 
-	From     histories.Time `json:"from"`
-	Duration time.Duration  `json:"duration"`
+	From     histories.Time `json:"from"`     // when its first request began, since the start of the run
+	Duration time.Duration  `json:"duration"` // until the end of its last request, or the next success
 	// Open means that clients stopped trying, or were still starting, before a request succeeded. So the outage may have lasted longer.
 	Open bool `json:"open,omitempty"`
 	// Ops are the first and the last op of its requests.
 	Ops [2]int `json:"ops"`
 
-	// Fault is the id of the fault at its start, or "". Kind and Targets describe that fault.
+	// Fault is the id of the fault at its start, or "".
 	Fault   string   `json:"fault,omitempty"`
-	Kind    string   `json:"kind,omitempty"`
-	Targets []string `json:"targets,omitempty"`
+	Kind    string   `json:"kind,omitempty"`    // the kind of that fault
+	Targets []string `json:"targets,omitempty"` // the victims of that fault
 	// After means that the fault had ended before the outage began.
 	After bool `json:"after,omitempty"`
 

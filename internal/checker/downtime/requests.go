@@ -146,8 +146,8 @@ func (o Options) requestAt(h histories.History, i int) (r request, ok bool) {
 
 // Failures counts the requests that did not succeed.
 type Failures struct {
-	Failed int `json:"failed"`
-	// Errors has the number of these requests for each error, the most frequent first.
+	Failed int `json:"failed"` // number of failed requests
+	// Errors has the number of these "requests" for each "error", the most frequent first.
 	Errors []ErrorCount `json:"errors,omitempty"`
 }
 

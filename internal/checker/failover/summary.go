@@ -20,16 +20,17 @@ const Stat = "failover"
 type Summary struct {
 	Start time.Time `json:"start"` // the time 0 of the history
 
-	// Before and After are the primaries at the start and at the end of the run. If ByWrites is true, torture
-	// knows no roles, and they are the nodes that acknowledged writes before the first fault and after the last one.
-	Before   []string `json:"before"`
-	After    []string `json:"after"`
-	ByWrites bool     `json:"by-writes,omitempty"`
-	// Promotions are the times at which torture saw that a server had become a primary.
+	// Before are the primaries at the start of the run.
+	Before []string `json:"before"`
+	After  []string `json:"after"` // the primaries at its end
+	// ByWrites means that torture knows no roles. Before and After are then the nodes that acknowledged writes
+	// before the first fault and after the last one.
+	ByWrites bool `json:"by-writes,omitempty"`
+	// Promotions are the times ("seen") at which torture saw that a "server" had become a primary.
 	Promotions []Promotion `json:"promotions,omitempty"`
 
-	Loss     *Loss  `json:"loss,omitempty"` // nil: the workload is not valid, and torture cannot count its lost writes
-	Replicas []Copy `json:"replicas,omitempty"`
+	Loss     *Loss  `json:"loss,omitempty"`     // nil: the workload is not valid, and torture cannot count its lost writes
+	Replicas []Copy `json:"replicas,omitempty"` // the state of each replica at the end
 }
 
 // A Promotion is the first sight of a server as a primary, after it was none.
@@ -38,16 +39,16 @@ type Promotion struct {
 	Seen   time.Time `json:"seen"`
 }
 
-// A Loss counts acknowledged writes. From and To are the acknowledgements of the first and the last lost one.
+// A Loss counts acknowledged writes.
 type Loss struct {
-	Writes int       `json:"writes"`
-	From   time.Time `json:"from,omitzero"`
-	To     time.Time `json:"to,omitzero"`
+	Writes int       `json:"writes"`        // number of acknowledged writes that were lost
+	From   time.Time `json:"from,omitzero"` // when the first of them was acknowledged
+	To     time.Time `json:"to,omitzero"`   // when the last was
 }
 
 // A Copy is a server that is no primary in the end.
 type Copy struct {
-	Server   string    `json:"server"`
+	Server   string    `json:"server"`             // name of the replica
 	State    string    `json:"state"`              // a clause for the user
 	CaughtUp time.Time `json:"caught-up,omitzero"` // since when it has not lagged; zero unless it has the primary's data
 	Missing  bool      `json:"missing,omitempty"`  // it has had the run's data or served clients, and is now absent or behind

@@ -22,19 +22,19 @@ import (
 
 // Outcome is the result of a run, as result.json keeps it and --json prints it.
 type Outcome struct {
-	Version  int             `json:"version"` // of the format; see store.ResultVersion
-	Run      string          `json:"run"`     // the run's directory
-	Verdict  checker.Verdict `json:"verdict"`
-	State    store.State     `json:"state"`
+	Version  int             `json:"version"`           // of the format; see store.ResultVersion
+	Run      string          `json:"run"`               // the run's directory
+	Verdict  checker.Verdict `json:"verdict"`           // valid, invalid, unknown or vacuous
+	State    store.State     `json:"state"`             // how the run ended: complete, interrupted, disturbed, failed or killed
 	Error    string          `json:"error,omitempty"`   // torture's own failure, or the disturbance
-	Culprit  string          `json:"culprit,omitempty"` // for the state failed: see store.ResultHead
-	Manifest store.Manifest  `json:"manifest"`
-	Result   checker.Result  `json:"result"`
-	Ops      int             `json:"ops"` // events in the history
+	Culprit  string          `json:"culprit,omitempty"` // for the state failed: "client" if the client program was broken, else "torture"
+	Manifest store.Manifest  `json:"manifest"`          // the settings, as in run.json
+	Result   checker.Result  `json:"result"`            // what the checkers found
+	Ops      int             `json:"ops"`               // number of events in the history
 	// if the run was cut short: the number of events judged, see Cut
 	Known   int         `json:"known,omitempty"`
-	Repeat  string      `json:"repeat"`
-	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another
+	Repeat  string      `json:"repeat"`            // the command that repeats the run
+	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another: "of" which, whether it is "identical", and where it "differs"
 	Advice  []string    `json:"advice,omitempty"`  // for a run without a verdict: flags to change
 	// the first piece of Advice as the new value of a flag, by the flag's name; empty if the user must choose the value
 	Change map[string]string `json:"change,omitempty"`
@@ -47,10 +47,9 @@ type Outcome struct {
 	// for an explored run that was just performed: its events
 	Transcript []string `json:"transcript,omitempty"`
 	// for a run that was just performed: the failure to remove its cluster or to save a disk
-	RemovalError string `json:"removal-error,omitempty"`
-	// For a user's system: common defects that had a chance to show, and those that need other flags.
-	Finds  []string `json:"finds,omitempty"`
-	Misses []string `json:"misses,omitempty"`
+	RemovalError string   `json:"removal-error,omitempty"`
+	Finds        []string `json:"finds,omitempty"`  // for a user's system: the common defects that were tested for, and not found
+	Misses       []string `json:"misses,omitempty"` // for a user's system: the common defects that were not tested for, since they need other flags
 	// IDs of the common defects that had a chance to show; a simulated run has none
 	Exposed []string `json:"exposed,omitempty"`
 	// for a real system in containers: its declared events, changes of leader and crash points
