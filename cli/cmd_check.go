@@ -46,7 +46,7 @@ history.edn. Each anomaly is saved as a minimal history that reproduces it: in t
 of --report, or else of --store.
 
 If the checker skips operations or fields that could change the verdict, or if values have other
-shapes than it expects, the verdict is unknown. The reason then names a flag, such as --rename.
+forms than it expects, the verdict is unknown. The reason then names a flag, such as --rename.
 
 For the directory of a run, check uses the run's own checkers. It replaces the run's result.json and
 report.html.

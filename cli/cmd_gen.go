@@ -67,7 +67,7 @@ func newGenCommand(a *app) *cobra.Command {
 	cmd.Flags().StringVar(&format, "format", "", "format of standard output: jsonl (default), edn, or json: one array")
 	complete(cmd, "model", slices.Concat(synth.Models(), []string{"linearizable"}, object.KeyValueModels())...)
 	help.Group(cmd, "Main flags", "out=FILE txns ops anomaly model seed format")
-	help.Group(cmd, "Shape of the history", "clients keys values mops writes-per-key at fail info info-only=OPERATION delay")
+	help.Group(cmd, "Form of the history", "clients keys values mops writes-per-key at fail info info-only=OPERATION delay")
 	return cmd
 }
 

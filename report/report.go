@@ -167,7 +167,7 @@ func (in Input) facts() [][2]string {
 // its name: an early end of the load, stalls of the harness, an overloaded machine, jumps of its clock, and exits of nodes.
 func (in Input) troubles() (all [][2]string) {
 	h := in.History
-	for _, t := range [][2]string{{"ended early", shorter(h)}, {"stalls", stalls(h)}, {"overload", load(h)}, {"client restarts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"exits", plain(exits(h))}, {"corruption", plain(damages(h))}} {
+	for _, t := range [][2]string{{"ended early", shorter(h)}, {"delays", stalls(h)}, {"overload", load(h)}, {"client restarts", starts(in.Manifest, h)}, {"clock", clockJumps(h)}, {"exits", plain(exits(h))}, {"corruption", plain(damages(h))}} {
 		if t[1] != "" {
 			all = append(all, [2]string{t[0], in.services().Annotate(t[1])})
 		}
@@ -182,7 +182,7 @@ func stalls(h histories.History) string {
 		return ""
 	}
 	return fmt.Sprintf("torture itself made no progress for %s of %s, in %s: latencies in this time say nothing about the nodes",
-		brief(total), brief(time.Duration(h.Time(h.Len()-1))), plural(times, "stall"))
+		brief(total), brief(time.Duration(h.Time(h.Len()-1))), plural(times, "delay"))
 }
 
 // exits returns a sentence about the nodes that ended by themselves and were restarted by their own

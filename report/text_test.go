@@ -170,9 +170,9 @@ func TestTextOfStalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "torture itself made no progress for 10.2s of 1m0s, in 1 stall: latencies in this time say nothing about the nodes"
+	const want = "torture itself made no progress for 10.2s of 1m0s, in 1 delay: latencies in this time say nothing about the nodes"
 	var text, page bytes.Buffer
-	if err := Text(&text, Input{History: h}); err != nil || !strings.Contains(text.String(), "stalls: "+want) {
+	if err := Text(&text, Input{History: h}); err != nil || !strings.Contains(text.String(), "delays: "+want) {
 		t.Errorf("it says nothing of it: %v\n%s", err, &text)
 	}
 	if err := HTML(&page, Input{History: h}); err != nil || !strings.Contains(page.String(), want) {

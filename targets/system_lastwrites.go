@@ -291,7 +291,7 @@ func onFirstKeys(write func(key string, n int) gen.Op) func(Params, []gen.Op) []
 	}
 }
 
-// probeKeys is the number of new keys that the last writes leave to the recovery probe, which continues the load.
+// probeKeys is the number of new keys that the last writes leave to the recovery check, which continues the load.
 // It is a fraction of the distance between the first keys of two runs.
 const probeKeys = 200_000
 

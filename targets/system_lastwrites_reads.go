@@ -52,7 +52,7 @@ func lastBatch(finals []gen.Op) (b batch) {
 // dueReads returns the reads that the batch still needs, and reports whether they include a repeated one.
 //
 // Each node reads each write, unless it leaves the key to another node. If the guarantee allows lag, it does so until
-// the write has arrived. With rereads, it otherwise tries a few times. A node that keeps failing is left to the recovery probe, unless its last result lacks something.
+// the write has arrived. With rereads, it otherwise tries a few times. A node that keeps failing is left to the recovery check, unless its last result lacks something.
 func (b batch) dueReads(p Params, rereads bool) (reads []gen.Op, repeats bool) {
 	const attemptsMax = 8
 	lacking := map[requestAt]bool{}
@@ -216,7 +216,7 @@ func unlessLacking(c checker.Checker) checker.Checker {
 	})
 }
 
-// finalsOf returns the events of the final operations before the recovery probe.
+// finalsOf returns the events of the final operations before the recovery check.
 func finalsOf(h histories.History) (finals []gen.Op) {
 	for i := checker.EndingOf(h).From; i < h.Len() && !catchup.IsCanary(h, i); i++ {
 		if h.Process(i).Client() {

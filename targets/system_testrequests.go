@@ -66,7 +66,7 @@ func vacantKey(done gen.Op) string {
 type testSender struct {
 	refusals []system.NoEffect // errors that count as performed, such as held for a lock
 	// patience is the time for which the attempts go on for an object that no node accepts. If no node accepts any
-	// object, it is at most the recovery time, since the recovery probe then takes over.
+	// object, it is at most the recovery time, since the recovery check then takes over.
 	patience time.Duration
 	pending  []testRequest
 	sent     []testAttempt // of the latest round

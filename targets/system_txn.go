@@ -177,7 +177,7 @@ func pointingToLists(c checker.Checker) checker.Checker {
 }
 
 // enoughCommits returns c, but a valid history is vacuous if too few writing transactions have
-// committed before the recovery probe. Reads alone would satisfy the checker stats.
+// committed before the recovery check. Reads alone would satisfy the checker stats.
 func enoughCommits(c checker.Checker) checker.Checker {
 	return amend(c, func(r *checker.Result, h histories.History) {
 		if r.Verdict != checker.Valid {

@@ -37,7 +37,7 @@ type Target struct {
 	Connect system.Connect
 	// SendsLastWrites makes runs of the System send the operations of Workload.LastWrites. Writes then follow the first
 	// final reads, so set it only if no checker expects every final read to include all writes. A built-in checker then
-	// also judges the results of the recovery probe, unless the target has Permits.
+	// also judges the results of the recovery check, unless the target has Permits.
 	SendsLastWrites bool
 	// NodeCounts are the numbers of nodes among which hunts of the System draw. nil: only the default.
 	NodeCounts []int

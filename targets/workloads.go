@@ -255,7 +255,7 @@ func (w Workload) judged(c func() checker.Checker) Workload {
 	return w.judgingProbe()
 }
 
-// judgingProbe returns w with a checker that also judges the results of a real system's recovery probe.
+// judgingProbe returns w with a checker that also judges the results of a real system's recovery check.
 func (w Workload) judgingProbe() Workload {
 	plain := w.Checker
 	w.Checker = func(p Params) checker.Checker { return probe.Judging(plain(p)) }

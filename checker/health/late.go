@@ -27,7 +27,7 @@ func Late(h histories.History) string {
 		return fmt.Sprintf("the machine was overloaded for %v of %v: %s", l.For.Round(100*time.Millisecond), span.Round(100*time.Millisecond), sign)
 	}
 	if stood, _ := histories.Stalls(h); stood > span/lateShare {
-		return fmt.Sprintf("torture itself stalled for %v of %v", stood.Round(100*time.Millisecond), span.Round(100*time.Millisecond))
+		return fmt.Sprintf("torture itself was delayed for %v of %v", stood.Round(100*time.Millisecond), span.Round(100*time.Millisecond))
 	}
 	return ""
 }

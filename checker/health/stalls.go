@@ -26,7 +26,7 @@ func Stalls() checker.Checker {
 		span := h.Time(h.Len() - 1).Duration()
 		f.Stats["stalls"], f.Stats["stood"], f.Stats["of"] = times, total, span
 		if total > span/stallShare {
-			f.Skipped(fmt.Sprintf("%v of %v, in which torture itself stalled", total.Round(100*time.Millisecond), span.Round(100*time.Millisecond)))
+			f.Skipped(fmt.Sprintf("%v of %v, in which torture itself was delayed", total.Round(100*time.Millisecond), span.Round(100*time.Millisecond)))
 		}
 		return f.Result()
 	})
@@ -35,6 +35,6 @@ func Stalls() checker.Checker {
 func declareStalls() checker.Declaration {
 	return checker.Declaration{
 		Name: "stalls",
-		Doc:  "measures how long torture itself stalled; always valid",
+		Doc:  "measures how long torture itself was delayed; always valid",
 	}
 }

@@ -19,7 +19,7 @@ func TestStalls(t *testing.T) {
 	}{
 		{nil, ""},
 		{[]int{3, 3}, ""},
-		{[]int{3, 4}, "7s of 1m0s, in which torture itself stalled"},
+		{[]int{3, 4}, "7s of 1m0s, in which torture itself was delayed"},
 	} {
 		var b strings.Builder
 		for i, s := range test.stalls {

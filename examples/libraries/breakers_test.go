@@ -25,7 +25,7 @@ var breakerPromises = []promise{
 	{"it opens as soon as too many calls have failed", []string{"did-not-open"}},
 	{"it tries again after the cooldown, and not before", []string{"half-open-too-early", "never-half-opens", "illegal-transition"}},
 	{"a half-open breaker lets as many calls pass as configured", []string{"too-many-probes", "stuck-half-open"}},
-	{"it closes only after successful probes", []string{"closed-without-probe", "late-reply-closed"}},
+	{"it closes only after successful trial calls", []string{"closed-without-probe", "late-reply-closed"}},
 	{"the probes decide at once", []string{"stayed-half-open", "did-not-close"}},
 	{"a closed breaker rejects nothing", []string{"refused-when-closed"}},
 }

@@ -319,7 +319,7 @@ func (t *Tally) String() string {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(t.Excused)) {
-		fmt.Fprintf(&b, "\n  not counted as a violation, because the machine was overloaded or torture stalled: %s in %s", kind, seeds(t.Excused[kind]))
+		fmt.Fprintf(&b, "\n  not counted as a violation, because the machine was overloaded or torture was delayed: %s in %s", kind, seeds(t.Excused[kind]))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(t.Permitted)) {
 		fmt.Fprintf(&b, "\n  permitted anomaly (it does not make a run invalid): %s in %s", kind, seeds(t.Permitted[kind]))

@@ -61,7 +61,7 @@ func (tr *Trial) checksCanaries() bool {
 }
 
 // checkGuarantees returns the result of the workload's checker c for h. If c does not judge the results of a
-// recovery probe in h, it lists them as unchecked.
+// recovery check in h, it lists them as unchecked.
 func (tr *Trial) checkGuarantees(ctx context.Context, c checker.Checker, h histories.History) checker.Result {
 	if tr.System == nil {
 		return c.Check(ctx, h)

@@ -61,7 +61,7 @@ var Target = targets.Target{
 		},
 		{
 			Workload:  "calls",
-			Guarantee: "a breaker opens if and only if too many calls fail; no call passes an open one, and it closes after successful probes",
+			Guarantee: "a breaker opens if and only if too many calls fail; no call passes an open one, and it closes after successful trial calls",
 			When:      map[string]string{"breaker": "true"},
 			Under:     targets.Misfortunes,
 		},
@@ -109,13 +109,13 @@ var bugs = []targets.Bug{{
 	Doc: "Results never leave the window, so that failures far apart open the breaker, and old successes keep it closed.",
 }, {
 	Name: "closes-on-timer", Workload: "calls", Under: failures, Anomalies: []string{"closed-without-probe"}, Within: 10,
-	Doc: "The breaker closes after its cooldown, without a successful probe.",
+	Doc: "The breaker closes after its cooldown, without a successful trial call.",
 }, {
 	Name: "late-reply-closes", Workload: "calls", Under: []nemesis.Kind{nemesis.Pause, nemesis.Partition}, Anomalies: []string{"late-reply-closed"}, Within: 200,
-	Doc: "The breaker takes the late success of a call from before it opened for a successful probe.",
+	Doc: "The breaker takes the late success of a call from before it opened for a successful trial call.",
 }, {
 	Name: "ignored-error-keeps-permit", Workload: "calls", Under: failures, Anomalies: []string{"stuck-half-open"}, Within: 20,
-	Doc: "A probe that ends with an ignored error makes no room for another one. The breaker stays half-open for ever.",
+	Doc: "A trial call that ends with an ignored error makes no room for another one. The breaker stays half-open for ever.",
 }, {
 	Name: "overlooks-breaks", Workload: "calls", Under: []nemesis.Kind{nemesis.Loss, nemesis.Partition}, Anomalies: []string{"opened-without-cause", "did-not-open"}, Within: 20,
 	Doc: "The breaker looks at the percentage of failures only when a call ends. It overlooks that the percentage fell for a moment, as an old failure left the window.",

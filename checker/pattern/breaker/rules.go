@@ -54,11 +54,11 @@ func (j *judge) state(b *breaker, now event) {
 			Addf("opened-without-cause", []int{now.op}, "%s: the breaker opened in op %d, but %d of %d results in its window are failures, where the rule requires %d results, and a share above %v for %v",
 				now.by, now.op, b.failures, len(b.results)-b.first, j.o.Volume, j.o.Threshold, j.o.Sustain)
 	case now.from == halfOpen && now.to == open && b.failed < 0:
-		j.Addf("opened-without-cause", ops, "%s: the half-open breaker opened again in op %d, but no probe since op %d had failed", now.by, now.op, b.since.op)
+		j.Addf("opened-without-cause", ops, "%s: the half-open breaker opened again in op %d, but no trial call since op %d had failed", now.by, now.op, b.since.op)
 	case now.to == closed && b.succeeded < j.o.Probes && b.succeeded+len(b.late) >= j.o.Probes:
 		j.Addf("late-reply-closed", append(ops, b.late[0]), "%s: the breaker closed in op %d, because a call succeeded in op %d that had passed before the breaker was half-open in op %d", now.by, now.op, b.late[0], b.since.op)
 	case now.to == closed && b.succeeded < j.o.Probes:
-		j.Addf("closed-without-probe", ops, "%s: the breaker closed in op %d after %d successful probes since op %d, where the rule requires %d", now.by, now.op, b.succeeded, b.since.op, j.o.Probes)
+		j.Addf("closed-without-probe", ops, "%s: the breaker closed in op %d after %d successful trial calls since op %d, where the rule requires %d", now.by, now.op, b.succeeded, b.since.op, j.o.Probes)
 	}
 	if now.to == open {
 		j.opened++
@@ -112,7 +112,7 @@ func (j *judge) reject(b *breaker, now event) {
 		}
 	case halfOpen:
 		if len(b.probes) < j.o.Probes {
-			j.Addf("stuck-half-open", []int{b.since.op, now.op}, "%s: call %s was rejected in op %d, although only %d of %d probes are under way or have succeeded since op %d", now.by, now.id, now.op, len(b.probes), j.o.Probes, b.since.op)
+			j.Addf("stuck-half-open", []int{b.since.op, now.op}, "%s: call %s was rejected in op %d, although only %d of %d trial calls are under way or have succeeded since op %d", now.by, now.id, now.op, len(b.probes), j.o.Probes, b.since.op)
 		}
 		j.undecided(b, now)
 	}
@@ -123,9 +123,9 @@ func (j *judge) undecided(b *breaker, now event) {
 	switch {
 	case now.at <= b.decided+j.o.Slack:
 	case b.failed >= 0:
-		j.Addf("stayed-half-open", []int{b.failed, now.op}, "%s: the breaker was still half-open in op %d, although a probe had failed in op %d", now.by, now.op, b.failed)
+		j.Addf("stayed-half-open", []int{b.failed, now.op}, "%s: the breaker was still half-open in op %d, although a trial call had failed in op %d", now.by, now.op, b.failed)
 	case b.succeeded >= j.o.Probes:
-		j.Addf("did-not-close", []int{b.since.op, now.op}, "%s: the breaker was still half-open in op %d, although %d probes had succeeded since op %d", now.by, now.op, b.succeeded, b.since.op)
+		j.Addf("did-not-close", []int{b.since.op, now.op}, "%s: the breaker was still half-open in op %d, although %d trial calls had succeeded since op %d", now.by, now.op, b.succeeded, b.since.op)
 	}
 }
 

@@ -72,7 +72,7 @@ func huntCounts(r hunts.Result) [][2]string {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r.Excused)) {
-		counts = append(counts, [2]string{"not counted because of overload or stalls: " + kind, fmt.Sprint(r.Excused[kind])})
+		counts = append(counts, [2]string{"not counted because of overload or delays of torture: " + kind, fmt.Sprint(r.Excused[kind])})
 	}
 	reached, never := r.Reached.Phrases()
 	if reached != "" {

@@ -47,7 +47,7 @@ const (
 	failed             // with any other error, or by a timeout
 )
 
-// A request is a completed call of a client, or a request of the recovery probe.
+// A request is a completed call of a client, or a request of the recovery check.
 type request struct {
 	begin, end   int // indices of its ops; a request that is only a record has one
 	began, ended histories.Time

@@ -1,4 +1,4 @@
-// Package probe lets a workload's checker judge the results of the recovery probe.
+// Package probe lets a workload's checker judge the results of the recovery check.
 //
 // A request of the probe is an ordinary operation of the load that no final read follows. So the checker runs twice.
 // The history before the probe gets its whole verdict. The history with the probe counts as cut short, and only
@@ -17,11 +17,11 @@ import (
 )
 
 // Results is the property that this package checks, as results list it.
-const Results = "the results of the recovery probe"
+const Results = "the results of the recovery check"
 
 const noVerdict = "the workload's checker has no verdict"
 
-// A Checker is a workload's checker that also judges the recovery probe. A run records the probe's results
+// A Checker is a workload's checker that also judges the recovery check. A run records the probe's results
 // only for a checker of this type, so a user's checker never meets them.
 type Checker struct {
 	// Immediate means that the guarantee holds at any moment. No request of the probe can then make up for what a final

@@ -90,7 +90,7 @@ func (j judge) judgeNodes() {
 		} else if !j.exempt(n) && !slices.ContainsFunc(order, func(q question) bool { return q.node == n }) {
 			unasked = append(unasked, n)
 		} else if !judged[n] && !j.exempt(n) && !lost {
-			j.Skipped("recovery of " + n + ": clients did not probe it for long enough")
+			j.Skipped("recovery of " + n + ": clients did not try it for long enough")
 		}
 	}
 	if len(unasked) > 0 {

@@ -20,7 +20,7 @@ const (
 	// Test is the field of a test request: a final operation that changes something, and need not succeed. Its value
 	// numbers the attempts.
 	Test = "test-request"
-	// Canary is the field of a test request that belongs to the recovery probe. It is an operation of the ordinary load,
+	// Canary is the field of a test request that belongs to the recovery check. It is an operation of the ordinary load,
 	// so it may also be a read, and no read of the run follows it on purpose.
 	Canary = "canary"
 	// Reconnect is the field of a request that a new client performs, although its process stays the same.
@@ -45,12 +45,12 @@ func With(op histories.Op, field string, value bool) histories.Op {
 // AsTest returns op as the attempt of a test request with the number n.
 func AsTest(op histories.Op, n int) histories.Op { return with(op, Test, histories.Encode(n)) }
 
-// AsCanary returns the invocation op as a test request of the recovery probe.
+// AsCanary returns the invocation op as a test request of the recovery check.
 func AsCanary(op histories.Op) histories.Op {
 	return with(AsTest(op, 0), Canary, json.RawMessage("true"))
 }
 
-// IsCanary reports whether op i of h invokes or completes a test request of the recovery probe. Only the workload's
+// IsCanary reports whether op i of h invokes or completes a test request of the recovery check. Only the workload's
 // checker should count these, since the probe has records of its own.
 func IsCanary(h histories.History, i int) bool {
 	if !h.Final(i) {
@@ -62,7 +62,7 @@ func IsCanary(h histories.History, i int) bool {
 	return h.Ext(i, Canary) != nil
 }
 
-// AtRest reports whether op i of h is a final operation that precedes the recovery probe, whose load never comes to rest.
+// AtRest reports whether op i of h is a final operation that precedes the recovery check, whose load never comes to rest.
 func AtRest(h histories.History, i int) bool { return h.Final(i) && !IsCanary(h, i) }
 
 // TestNumber returns the number that AsTest has given to an invocation. ok is false for any other invocation.

@@ -26,7 +26,7 @@ func FirstCanary(h histories.History) (i int) {
 	return i
 }
 
-// BeforeCanaries returns the part of h before the first test request of the recovery probe. ok is false if h has none.
+// BeforeCanaries returns the part of h before the first test request of the recovery check. ok is false if h has none.
 // The probe's writes blur the evidence of an earlier defect, so this part gives that defect its better name and measure.
 // The part has all final operations, even if h was cut short.
 func BeforeCanaries(h histories.History) (before histories.History, ok bool) {

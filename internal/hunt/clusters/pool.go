@@ -325,7 +325,7 @@ func resultOf(res hunt.Seed) string {
 		result += " but unproven"
 	}
 	if len(res.Excused) > 0 {
-		result += "; not counted as violations, because the machine was overloaded or torture stalled: " + strings.Join(res.Excused, ", ")
+		result += "; not counted as violations, because the machine was overloaded or torture was delayed: " + strings.Join(res.Excused, ", ")
 	}
 	return result
 }

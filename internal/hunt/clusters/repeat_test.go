@@ -14,7 +14,7 @@ import (
 
 func TestExcusedSeedRunsAgainAlone(t *testing.T) {
 	short.Skip(t, "hunts in real time")
-	const otherSeed, excused = 9, "unknown; not counted as violations, because the machine was overloaded or torture stalled: final-never-ok:read, no-recovery"
+	const otherSeed, excused = 9, "unknown; not counted as violations, because the machine was overloaded or torture was delayed: final-never-ok:read, no-recovery"
 	for _, c := range []struct {
 		name, ends, want string
 		kept             int // runs in the store
@@ -25,16 +25,16 @@ func TestExcusedSeedRunsAgainAlone(t *testing.T) {
 	}{
 		{name: "confirmed", ends: "excused no-recovery", want: "invalid: no-recovery", kept: 2},
 		{name: "confirmed and known", ends: "excused no-recovery", known: true, want: "invalid: no-recovery", kept: 2},
-		{name: "another find", ends: "excused stale-read", want: "invalid: stale-read; not counted as violations, because the machine was overloaded or torture stalled: final-never-ok:read, no-recovery", kept: 2},
+		{name: "another find", ends: "excused stale-read", want: "invalid: stale-read; not counted as violations, because the machine was overloaded or torture was delayed: final-never-ok:read, no-recovery", kept: 2},
 		{name: "another known find", ends: "excused stale-read", known: true, want: excused, kept: 2},
 		{name: "not repeatable", ends: "excused valid", want: excused, kept: 1},
 		{name: "excused again", ends: "excused excused", want: excused, kept: 2},
-		{name: "failure", ends: "excused crash", want: "failed; not counted as violations, because the machine was overloaded or torture stalled: final-never-ok:read, no-recovery", kept: 2},
+		{name: "failure", ends: "excused crash", want: "failed; not counted as violations, because the machine was overloaded or torture was delayed: final-never-ok:read, no-recovery", kept: 2},
 		{name: "end of the wait", ends: "excused", huntEnds: "waiting", want: excused, kept: 1},
 		{name: "end of the repetition", ends: "excused no-recovery", huntEnds: "repeating", want: excused, kept: 1},
 		{name: "alone already", ends: "excused", lonely: true, want: excused, kept: 1},
 		{name: "fixed number", ends: "excused", clusters: 2, want: excused, kept: 1},
-		{name: "no violation", ends: "sparse", want: "unknown; not counted as violations, because the machine was overloaded or torture stalled: few-operations:kill", kept: 1},
+		{name: "no violation", ends: "sparse", want: "unknown; not counted as violations, because the machine was overloaded or torture was delayed: few-operations:kill", kept: 1},
 		{name: "nothing excused", ends: "valid", want: "valid"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

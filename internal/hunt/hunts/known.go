@@ -268,7 +268,7 @@ func parseEntry(line string) (e Entry, err error) {
 	e.Text = strings.Join(strings.Fields(text), " ")
 	if len(words) > 1 && words[0] == "as" {
 		if words, e.Shape = words[2:], words[1]; !slices.Contains(shapeNames(), e.Shape) {
-			return e, fmt.Errorf("%q is no shape: want %s", e.Shape, plural.List(shapeNames(), "or"))
+			return e, fmt.Errorf("%q is no pattern of damage: want %s", e.Shape, plural.List(shapeNames(), "or"))
 		}
 	}
 	if len(words) > 1 && words[0] == "at" {

@@ -124,7 +124,7 @@ func following(symptoms []hunt.Symptom) (all []hunt.Symptom) {
 
 func TestAnUnknownShapeIsAnError(t *testing.T) {
 	_, err := readKnown("known.txt", strings.NewReader("lost as tial"))
-	if err == nil || !strings.Contains(err.Error(), `known.txt:1: "tial" is no shape: want tail, `) {
+	if err == nil || !strings.Contains(err.Error(), `known.txt:1: "tial" is no pattern of damage: want tail, `) {
 		t.Errorf("got %v", err)
 	}
 }

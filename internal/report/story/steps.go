@@ -261,11 +261,11 @@ func (t *trace) breakerStep(i int) string {
 			return "rejected " + call
 		}
 		t.calls[r.ID] = len(t.calls) + 1
-		return cmp.Or(t.say(probing, "let probe %d pass", len(t.calls)), t.say(t.breaker == "OPEN" || t.proves(i), "let %s pass", call))
+		return cmp.Or(t.say(probing, "let trial call %d pass", len(t.calls)), t.say(t.breaker == "OPEN" || t.proves(i), "let %s pass", call))
 	case record.BreakerResult:
 		number, again := t.calls[r.ID], t.ended[r.ID]
 		t.ended[r.ID] = true
-		switch call = cmp.Or(t.say(probing, "probe %d", number), call); {
+		switch call = cmp.Or(t.say(probing, "trial call %d", number), call); {
 		case t.breaker == "OPEN":
 		case number == 0:
 			return "got a late result of an earlier call, which must not count"

@@ -152,7 +152,7 @@ func (j *judgement) otherValues() misfit {
 		switch {
 		case len(fitting) == 0 && (j.result.Verdict == checker.Invalid || kindOf(s.value)&structured != 0 || isPart),
 			(!fitting[group{j.h.F(s.op), j.h.Final(s.op)}] || j.w.Is(meaning.IgnoresUnwritten)) && v.wraps(s.value):
-			m.why = fmt.Sprintf("%s, which has another shape than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
+			m.why = fmt.Sprintf("%s, which has another form than the value of %s: want reads that return values as they were written", returns, j.show(v.example))
 		case isPart:
 			m.why = fmt.Sprintf("%s, a part of the value of %s: want one value in each write, and reads that return it whole", returns, j.show(whole))
 		case v.joins(s.value, j.w.Is(meaning.Collects)):

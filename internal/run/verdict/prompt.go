@@ -38,7 +38,7 @@ type scope struct {
 	node, key string
 }
 
-// A request is a completed call of a client, or a request of the recovery probe.
+// A request is a completed call of a client, or a request of the recovery check.
 type request struct {
 	scope
 	op           int // index of its completion or record

@@ -25,7 +25,7 @@ const longer = "a longer --time-limit"
 // evidence is a run, prepared for the rules of defects.
 type evidence struct {
 	Run
-	// h is the history before the recovery probe. No final read follows the probe's writes, so they would seem lost.
+	// h is the history before the recovery check. No final read follows the probe's writes, so they would seem lost.
 	h      histories.History
 	traits Traits
 	faults []fault // in the order of their injection

@@ -26,7 +26,7 @@ func Systems() targets.Catalogue {
 	return c
 }
 
-// judgingProbe returns a copy of workloads whose checkers also judge the results of the recovery probe.
+// judgingProbe returns a copy of workloads whose checkers also judge the results of the recovery check.
 func judgingProbe(workloads []targets.Workload) []targets.Workload {
 	all := slices.Clone(workloads)
 	for i, w := range workloads {

@@ -320,7 +320,7 @@ func TestAccountsAreSmallAndFresh(t *testing.T) {
 	s := applicationSubject(1)
 	s.Rate, s.FirstKey = 300, 7000
 	o := s.run(t, behaviour{})
-	read, _ := catchup.BeforeCanaries(o.history) // no read lists the effects of the recovery probe
+	read, _ := catchup.BeforeCanaries(o.history) // no read lists the effects of the recovery check
 	log, err := idempotent.LogOf(read)
 	if err != nil || o.Verdict != checker.Valid || len(log.Accounts) < 10 {
 		t.Fatalf("%v, %d accounts: %v", o, len(log.Accounts), err)

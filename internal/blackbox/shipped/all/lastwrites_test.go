@@ -52,7 +52,7 @@ func TestDefectThatBeginsAfterTheLoadIsNeitherValidNorVacuous(t *testing.T) {
 }
 
 // deliversAllElements reports whether o is a run of a queue in which each node has acknowledged test requests, and each
-// element from before the recovery probe has come out as often as the model allows. A node that has stopped
+// element from before the recovery check has come out as often as the model allows. A node that has stopped
 // replicating may still deliver its own elements, and the queue then keeps its guarantee. Counts say nothing about the
 // order, so the result is false under fifo.
 func (o outcome) deliversAllElements() bool {
@@ -320,7 +320,7 @@ func TestTargetInGoGetsLastWritesOnlyIfItAsks(t *testing.T) {
 	}
 }
 
-// The load has moved on to other keys, so the recovery probe never writes that one.
+// The load has moved on to other keys, so the recovery check never writes that one.
 func TestKeyThatTakesNoWritesStandsStill(t *testing.T) {
 	for workload, key := range map[string]string{"cas": `"k1"`, "list-append": `["append",1,`} {
 		stuck := func(op histories.Op) bool {
@@ -401,7 +401,7 @@ func TestStoreThatFailsSomeTestRequestsIsValid(t *testing.T) {
 	})
 }
 
-// The recovery probe need not read each set again at each node.
+// The recovery check need not read each set again at each node.
 func TestALateTestWriteIsStaleAndNotLost(t *testing.T) {
 	for seed := range uint64(8) {
 		s := subjectOf(anySystem(), "set", "", seed+1)

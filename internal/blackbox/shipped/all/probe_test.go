@@ -61,7 +61,7 @@ func TestRecoveryProbeKeepsTheSymptomOfAnEarlierDefect(t *testing.T) {
 	}
 }
 
-// wrongInProbe returns a store for s that serves the requests of the recovery probe with wrong, and all others correctly.
+// wrongInProbe returns a store for s that serves the requests of the recovery check with wrong, and all others correctly.
 func (s subject) wrongInProbe(wrong service) behaviour {
 	finalsBegan := false
 	return behaviour{service: func(tx *transaction, op histories.Op) any {
@@ -72,7 +72,7 @@ func (s subject) wrongInProbe(wrong service) behaviour {
 	}}
 }
 
-// failsInProbe reports whether the workload's checker has found an anomaly that ends in the recovery probe.
+// failsInProbe reports whether the workload's checker has found an anomaly that ends in the recovery check.
 func (o outcome) failsInProbe() bool {
 	return o.Verdict == checker.Invalid && o.Anomalies[0].Part != "recovery" && slices.Contains(o.Checked, probe.Results) &&
 		slices.Max(o.Anomalies[0].Ops) >= catchup.FirstCanary(o.history)
@@ -229,7 +229,7 @@ func TestOwnCheckerNeverMeetsTheResultsOfTheRecoveryProbe(t *testing.T) {
 	}
 }
 
-// The recovery probe's operations are for the workload's checker. They are no load, no read-back and no sign of a node's health.
+// The recovery check's operations are for the workload's checker. They are no load, no read-back and no sign of a node's health.
 func TestOtherPartsIgnoreTheOperationsOfTheRecoveryProbe(t *testing.T) {
 	eachSubject(t, otherPartsIgnoreTheProbe)
 }

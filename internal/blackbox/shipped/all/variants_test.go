@@ -92,7 +92,7 @@ func TestKeysAreWrittenOnceAndReadAtEveryNode(t *testing.T) {
 	writes, readAt, readers := map[string]int{}, map[string][]string{}, map[histories.Process]bool{}
 	inFlight, mostInFlight, retried := 0, 0, map[string]bool{}
 	failed := ""                                     // the latest key whose write has failed
-	readBack, _ := catchup.BeforeCanaries(o.history) // no final read follows the recovery probe
+	readBack, _ := catchup.BeforeCanaries(o.history) // no final read follows the recovery check
 	for _, op := range readBack.All() {
 		switch key := string(op.Key); {
 		case op.F == "write" && op.Type == histories.Invoke && op.Final && key == failed:

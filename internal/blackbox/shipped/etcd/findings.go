@@ -16,7 +16,7 @@ var findings = []targets.Published{{
 	Tries: 3, Seen: 4, Runs: 4,
 }, {
 	Name: "two-holders", Version: "3.7.4", Source: "https://jepsen.io/analyses/etcd-3.4.3",
-	Doc:      "A client that stalls beyond its lease still writes after another one has acquired the lock.",
+	Doc:      "A client that pauses beyond its lease still writes after another one has acquired the lock.",
 	Workload: "lock", Flags: map[string]string{"fencing": "false"}, Control: map[string]string{"fencing": "true"},
 	Anomalies: []string{"two-holders"},
 	TimeLimit: 4 * time.Second, Recovery: time.Second,

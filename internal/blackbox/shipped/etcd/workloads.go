@@ -51,7 +51,7 @@ func lockWorkload() targets.Workload {
 	key, token := keyName(0), histories.Encode(7)
 	check := func(targets.Params) checker.Checker { return holders() }
 	return targets.Workload{
-		Name: "lock", Doc: "writes under a few locks; holders of k0 stall until their lease has expired",
+		Name: "lock", Doc: "writes under a few locks; holders of k0 wait until their lease has expired",
 		Requests: []system.Request{{
 			F: "acquire", Doc: "takes the lock for " + ttl.String() + " without waiting, and returns a token greater than all before",
 			Key: key, Results: []json.RawMessage{token}, Refusals: []system.NoEffect{shared.Held},
