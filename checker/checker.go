@@ -68,7 +68,7 @@ type Anomaly struct {
 	// Part names the checker that found the anomaly, if several checkers were combined
 	// into one; see All. For example, "register/linearizable" is the checker
 	// linearizable, a part of the combined checker register. Part is empty if the
-	// Result's own checker found the anomaly.
+	// result's own checker found the anomaly.
 	Part string `json:"part,omitempty"`
 	// Steps explain a cycle or another chain of reasoning, one sentence for each dependency.
 	// They name operations as Why does.
@@ -118,7 +118,7 @@ type Result struct {
 	AlsoNot []string `json:"also-not,omitempty"` // the stronger models, which they rule out too
 	// Parts are the results of the single checkers, if several were combined into one;
 	// see All. Their anomalies, files and lists of properties are only in the combined
-	// Result.
+	// result.
 	Parts []Result `json:"parts,omitempty"`
 	// Files are drawings and other files for the run's directory: their contents by file
 	// name.

@@ -181,7 +181,7 @@ func TestPagesAreWhole(t *testing.T) {
 	for _, c := range checkers.Checkers() {
 		want := section("checkers.md", c.Name)
 		for option := range c.Options {
-			want("\n\\| `" + option + "`")
+			want("\n(\\| |As for .*)`" + option + "`")
 		}
 	}
 }

@@ -37,7 +37,7 @@ func writeCheckers(_ *testing.T, p *page) {
 		for _, name := range slices.Sorted(maps.Keys(d.Options)) {
 			options = append(options, row{code(name), inline(d.Options[name])})
 		}
-		p.table(row{"Option", "Meaning"}, options)
+		p.tableOnce(d.Name, table{row{"Option", "Meaning"}, options})
 		if len(d.Kinds) > 0 {
 			p.text("Anomalies: %s.", links("anomalies.md", d.Kinds...))
 		}

@@ -31,11 +31,11 @@ func writeRequests(t *testing.T, p *page) {
 	p.intro("Requests of the workloads", `This page shows the requests that a client program gets in each workload, as 'torture workloads' prints them.
 [Client programs](../clients.md) describes the protocol, with the errors that any request may get.
 [Workloads](../workloads.md) explains how the results are judged.`)
-	var index []row
+	var names []string
 	for _, w := range workloads {
-		index = append(index, row{links("", w.Name), inline(w.Doc)})
+		names = append(names, w.Name)
 	}
-	p.table(row{"Workload", "Description"}, index)
+	p.text("%s.", links("", names...))
 	_, common, _ := strings.Cut(workloads[0].Requests[0].Request, commonFields)
 	p.text("In the examples, `→` marks a request, and `←` marks each possible response. `…` stands for the fields of every request:")
 	p.listing("text", commonFields+strings.TrimSuffix(common, "}"))

@@ -20,13 +20,43 @@ const (
 	huntsDir    = "internal/hunt/hunts"
 )
 
+// wordings replace the comments that do not describe a field by themselves, since they continue that of its struct or of
+// a neighbor. A key has the names of the struct and the field.
+var wordings = map[string]string{
+	"Result.Groups":          "the finds, see below",
+	"Result.Unchecked":       "for a soak: says that losses across rounds are not checked",
+	"Coverage.Had":           "the common defects that had a chance to show",
+	"Coverage.Reached":       "what has occurred in the runs",
+	"Coverage.StalledRun":    "the directory of the round that Stalled names",
+	"Coverage.StalledRepeat": "the command that repeats that round",
+	"Fault.Kind":             "the kind of fault",
+	"Declaration.Advice":     "why it would help",
+	"Group.Known":            "--known lists the find",
+	"Example.Seed":           "the seed of an example",
+	"Example.Repeat":         "the command that repeats it",
+	"Example.Workload":       "its workload, unless that is the hunt's first",
+	"Examination.Before":     "the frequency with all faults up to the end of the damage",
+	"Examination.After":      "that of the smallest schedule, without the replay that accepted it",
+	"Examination.Replays":    "number of replays",
+	"Examination.OldAlone":   "for an upgrade: the frequency with the old version throughout; Replays leaves these out",
+	"Examination.NewAlone":   "the same with the new version",
+	"Examination.Order":      "the services in the order of their upgrades, if there were several",
+	"Examination.Reversed":   "the frequency with the opposite order; Replays leaves these out",
+}
+
 func writeResults(t *testing.T, p *page) {
 	p.intro("Results in JSON", `This page lists the fields of results. Durations are in nanoseconds. Most fields are absent if they are empty, 0 or false.
 An op is the number of an event in the history. Do not parse sentences, since their wording may change.`)
 	fields := func(dir, name string) []row { return structIn(t, dir, name).rows() }
 	section := func(heading, text string, rows ...[]row) {
 		p.text("%s\n\n%s", heading, backticks(text))
-		p.table(row{"Field", "Meaning"}, slices.Concat(rows...))
+		all := slices.Concat(rows...)
+		for _, r := range all {
+			if r[1] == "" {
+				t.Errorf("%s: the field %s needs a comment that names only fields of its struct", heading, r[0])
+			}
+		}
+		p.table(row{"Field", "Meaning"}, all)
 	}
 	section("## A run", `'result.json' has this object, and 'torture run --json' prints it. **'anomalies', 'why' and 'reasons' are under 'result'**, as in
 'jq .result.anomalies result.json'. With '--json', 'shrink' adds 'shrinking', an [examination](#examination).`, fields(conductDir, "Outcome"))
@@ -42,7 +72,7 @@ An op is the number of an event in the history. Do not parse sentences, since th
 		under("by-fault[]", fields(huntDir, "FaultTally")), under("outages.KIND", fields(huntDir, "OutageTally")),
 		under("reached", fields("internal/histories/reach", "Counts")), under("never-ran[]", fields(huntsDir, "Fault")),
 		under("declare", fields(huntsDir, "Declaration")), under("shortfall", fields(huntsDir, "Shortfall")))
-	section("### Finds", "These are the elements of 'groups'. 'seed', 'run', 'repeat', 'system' and 'workload' describe an example.",
+	section("### Finds", "These are the elements of 'groups'.",
 		completed(fields(huntsDir, "Group"), fields(huntDir, "Symptom")))
 	section("### Examination", `The 'examination' of a find describes the smallest schedule of faults that has failed in a replay. A frequency has the form '{"failed":2,"replays":3}'.`,
 		fields(huntsDir, "Examination"))
@@ -72,11 +102,11 @@ func completed(rows, others []row) []row {
 // A jsonField is a field of a struct that JSON shows.
 type jsonField struct{ goName, name, comment string }
 
-// An object has the fields of a struct.
-type object []jsonField
+// A jsonObject has the fields of a struct.
+type jsonObject []jsonField
 
 // structIn returns the object of a struct in the package of dir.
-func structIn(t *testing.T, dir, name string) object {
+func structIn(t *testing.T, dir, name string) jsonObject {
 	structs := map[string]*ast.StructType{}
 	for _, file := range filesOf(t, "../"+dir) {
 		for n := range ast.Preorder(file) {
@@ -92,7 +122,7 @@ func structIn(t *testing.T, dir, name string) object {
 }
 
 // objectOf returns the fields of a struct, with those of the structs of its package that it embeds.
-func objectOf(name string, structs map[string]*ast.StructType) (o object) {
+func objectOf(name string, structs map[string]*ast.StructType) (o jsonObject) {
 	if structs[name] == nil {
 		return nil
 	}
@@ -105,13 +135,13 @@ func objectOf(name string, structs map[string]*ast.StructType) (o object) {
 		}
 		key, _, _ := strings.Cut(reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json"), ",")
 		if key != "-" {
-			o = append(o, jsonField{f.Names[0].Name, key, oneLine(cmp.Or(f.Comment.Text(), f.Doc.Text()))})
+			o = append(o, jsonField{f.Names[0].Name, key, oneLine(cmp.Or(wordings[name+"."+f.Names[0].Name], f.Comment.Text(), f.Doc.Text()))})
 		}
 	}
 	return o
 }
 
-func (o object) rows() (all []row) {
+func (o jsonObject) rows() (all []row) {
 	for _, f := range o {
 		all = append(all, row{code(f.name), o.meaning(f)})
 	}
@@ -126,24 +156,26 @@ var (
 	// onlyForGo matches what only a reader of the code can follow: a qualified name, one in mixed caps, or a file.
 	onlyForGo = regexp.MustCompile(`\w\.[A-Z]|\b[A-Z][a-z]+[A-Z]|\bsee [A-Z]|\bfunction [A-Z]|\.md\b`)
 	// inJSON replaces the words of Go for a missing value, and drops the unit that all durations have.
-	inJSON = strings.NewReplacer("nil", "absent", `is ""`, "is absent", `"":`, "absent:", `, or ""`, "", `, else ""`, "", ", in ns.", ".", ", ns", "")
+	inJSON = strings.NewReplacer("nil", "absent", `is ""`, "is absent", `"":`, "absent:", `, or ""`, "", `, else ""`, "", ", in ns", "", ", ns", "")
 )
 
 // meaning returns the comment of f for a reader of JSON. It has the fields' names in JSON, and lacks the clauses about other names in Go.
-func (o object) meaning(f jsonField) string {
-	subject := regexp.MustCompile(`^` + f.goName + ` (is|are|has|have|means that) `)
+func (o jsonObject) meaning(f jsonField) string {
+	subject := regexp.MustCompile(`^` + f.goName + ` ((is|are|has|have|means that) )?`)
 	var kept string
-	for _, c := range clause.FindAllString(subject.ReplaceAllString(f.comment, ""), -1) {
-		c = capitalized.ReplaceAllStringFunc(inline(inJSON.Replace(c)), o.nameInJSON)
+	for _, c := range clause.FindAllString(inJSON.Replace(subject.ReplaceAllString(f.comment, "")), -1) {
+		c = capitalized.ReplaceAllStringFunc(inline(c), o.nameInJSON)
 		if !onlyForGo.MatchString(c) {
 			kept += c
+		} else if strings.HasSuffix(kept, "; ") && strings.HasSuffix(c, ". ") { // c has ended the sentence
+			kept = strings.TrimSuffix(kept, "; ") + ". "
 		}
 	}
 	return strings.TrimRight(kept, ".; ")
 }
 
 // nameInJSON returns the name of a field as code, or word itself if o has no such field.
-func (o object) nameInJSON(word string) string {
+func (o jsonObject) nameInJSON(word string) string {
 	i := slices.IndexFunc(o, func(f jsonField) bool { return f.goName == word })
 	if i < 0 {
 		return word
@@ -152,9 +184,10 @@ func (o object) nameInJSON(word string) string {
 }
 
 func TestMeaningIsForReadersOfJSON(t *testing.T) {
-	o := object{{goName: "TimeLimit", name: "time-limit"}}
+	o := jsonObject{{goName: "TimeLimit", name: "time-limit"}}
 	for comment, want := range map[string]string{
 		"Quiet is the last part of TimeLimit, ns":           "the last part of `time-limit`",
+		"a pause; see Pause. It is short.":                  "a pause. It is short",
 		"a pause; see store.Pause":                          "a pause",
 		"Quiet is nil without a pause. PauseMax limits it.": "absent without a pause",
 	} {

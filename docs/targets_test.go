@@ -21,12 +21,12 @@ func writeTargets(_ *testing.T, p *page) {
 * A brief restart does not count against the node budget, so all nodes may restart at once.
 * A permitted anomaly is listed in the report, and leaves the run valid.
 * '--bug NAME' plants a bug. 'torture selftest' verifies that each bug is found, by one of the listed anomalies.`)
-	var index []row
 	all := append(catalogue(), programs.Target())
+	var names []string
 	for _, t := range all {
-		index = append(index, row{links("", t.Name), inline(t.Doc)})
+		names = append(names, t.Name)
 	}
-	p.table(row{"Target", "Description"}, index)
+	p.text("%s.", links("", names...))
 	for _, t := range all {
 		p.text("## %s\n\n%s\n\nSource: %s", t.Name, inline(t.Doc), t.Source)
 		writeRoles(p, t)

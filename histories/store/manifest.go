@@ -59,8 +59,8 @@ type Manifest struct {
 	// deadline for data that may lag.
 	DefaultRecovery bool `json:"default-recovery,omitempty"`
 
-	// Application is true if the system has services behind the nodes that take clients. An outage of such a
-	// service is then conclusive, and the load goes on after the last cure.
+	// Application is true if the system has services behind the nodes that take clients. A fault that takes
+	// such a service away is then conclusive, and the load goes on after the last cure.
 	Application bool `json:"application,omitempty"`
 
 	// TimeLimitMax is the duration up to which the main phase goes on while too few operations

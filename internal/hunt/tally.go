@@ -16,7 +16,7 @@ import (
 
 // Tally is the result of a hunt. --json prints its fields, and the groups of its failures.
 type Tally struct {
-	Verdict checker.Verdict `json:"verdict"`         // valid, invalid, unknown or vacuous; set at the end of the hunt
+	Verdict checker.Verdict `json:"verdict"`         // valid, invalid, unknown or vacuous; it is set at the end
 	State   store.State     `json:"state"`           // how the hunt ended, as for a run
 	Asked   int             `json:"asked"`           // maximum number of seeds
 	Seeds   int             `json:"seeds"`           // seeds that were judged
@@ -53,12 +53,12 @@ type Tally struct {
 
 	// Faults is the number of verified injections in the judged seeds of a hunt in containers.
 	Faults int `json:"faults,omitempty"`
-	// FaultsPerMinute is Faults divided by Elapsed. It is set at the end of the hunt.
+	// FaultsPerMinute is Faults divided by Elapsed, at the end of the hunt.
 	FaultsPerMinute float64 `json:"faults-per-minute,omitempty"`
 
 	// ByFault counts the seeds of each kind of fault, sorted by kind. A record may lack it.
 	ByFault []FaultTally `json:"by-fault,omitempty"`
-	// VacuousFaults are the elements of ByFault that keep the hunt from being valid. It is set at the end of the hunt.
+	// VacuousFaults are the elements of ByFault that keep the hunt from being valid at its end.
 	VacuousFaults []FaultTally `json:"vacuous-faults,omitempty"`
 	// Outages describes the outages that clients saw, by the kind of the fault at their start, or "none".
 	Outages map[string]OutageTally `json:"outages,omitempty"`

@@ -42,7 +42,7 @@ const (
 // A partial one concerns only one kind of operation, or only some keys.
 type Outage struct {
 	Requests string `json:"requests"` // "reads" or "writes"
-	// Part is "" unless the outage is partial. It then names the requests, such as "enqueue" or "key k3".
+	// Part names the requests of a partial outage, such as "enqueue" or "key k3".
 	Part string `json:"part,omitempty"`
 	// Others is the number of further such parts that were out during all of it.
 	Others int `json:"other-parts,omitempty"`

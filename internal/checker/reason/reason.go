@@ -9,7 +9,7 @@ import "strings"
 // A Reason is one reason for an unknown or vacuous verdict.
 type Reason struct {
 	// Code is the name of the rule that gave the reason, or the kind of the anomaly that the reason
-	// repeats, or Standstill. It is empty for any other reason of a checker.
+	// repeats, or "standstill". It is empty for any other reason of a checker.
 	Code string `json:"code,omitempty"`
 	Why  string `json:"why"` // the sentence
 }

@@ -22,7 +22,7 @@ import (
 
 // Outcome is the result of a run, as result.json keeps it and --json prints it.
 type Outcome struct {
-	Version  int             `json:"version"`           // of the format; see store.ResultVersion
+	Version  int             `json:"version"`           // version of the format; see store.ResultVersion
 	Run      string          `json:"run"`               // the run's directory
 	Verdict  checker.Verdict `json:"verdict"`           // valid, invalid, unknown or vacuous
 	State    store.State     `json:"state"`             // how the run ended: complete, interrupted, disturbed, failed or killed
@@ -31,7 +31,7 @@ type Outcome struct {
 	Manifest store.Manifest  `json:"manifest"`          // the settings, as in run.json
 	Result   checker.Result  `json:"result"`            // what the checkers found
 	Ops      int             `json:"ops"`               // number of events in the history
-	// if the run was cut short: the number of events judged, see Cut
+	// if the run was cut short: the number of events judged; see Cut
 	Known   int         `json:"known,omitempty"`
 	Repeat  string      `json:"repeat"`            // the command that repeats the run
 	Repeats *Repetition `json:"repeats,omitempty"` // for a run that repeats another: "of" which, whether it is "identical", and where it "differs"
