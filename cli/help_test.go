@@ -198,7 +198,7 @@ func TestShortHelpHasTheEssentialFlags(t *testing.T) {
 		"run":            "bin compose client at nemesis seed verbose",
 		"hunt":           "bin compose client at nemesis seeds for",
 		"run raft":       "world bug reads",
-		"hunt etcd":      "workload keep-going",
+		"hunt retry":     "seeds bug keep-going",
 		"hunt maelstrom": "bin workload",
 	} {
 		page := do(t, strings.Fields(command+" -h")...).Stdout
@@ -208,7 +208,7 @@ func TestShortHelpHasTheEssentialFlags(t *testing.T) {
 				t.Errorf("%s: -h or --help lacks --%s", command, name)
 			}
 		}
-		if len(short) > 20 || slices.Contains(short, "max-ratio") || !slices.Contains(all, "max-ratio") {
+		if len(short) > 18 || slices.Contains(short, "max-ratio") || !slices.Contains(all, "max-ratio") {
 			t.Errorf("%s: -h shows %q, and --help %q", command, short, all)
 		}
 		if want := fmt.Sprintf("torture %s --help shows all %d.\n", command, len(all)); !strings.HasSuffix(page, want) {

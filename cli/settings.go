@@ -92,10 +92,15 @@ func (p *specParser) define(f spec.Flag) {
 	}
 }
 
-// arrangeHelp groups the flags, and selects those that -h shows: the essential ones, and the target's own.
+// essentialsOfTarget is the number of a target's own flags that -h shows. They are its first ones.
+const essentialsOfTarget = 5
+
+// arrangeHelp groups the flags, and selects those that -h shows.
 func (p *specParser) arrangeHelp(form spec.Form) {
 	p.cmd.SetHelpFunc(showHelpOrEssentials)
-	help.Essential(p.cmd, ownFlags(form.Target))
+	for _, f := range form.Target.Flags[:min(len(form.Target.Flags), essentialsOfTarget)] {
+		help.Essential(p.cmd, f.Name)
+	}
 	for _, name := range form.MainFlags() {
 		if i := slices.IndexFunc(p.flags, func(f spec.Flag) bool { return f.Name == name }); i >= 0 {
 			help.Group(p.cmd, "Main flags", name+"="+p.flags[i].Value)
