@@ -226,9 +226,9 @@ func (a *app) checkFile(ctx context.Context, path string, stdin io.Reader, f fil
 	}
 	a.suggest(a.next().AfterFile(a.args, path, f.ReportDir, o.Result.Verdict))
 	if o.MaySatisfyWeaker() {
-		fmt.Fprintln(fitted(a.stdout), "weaker  pass --classify for the strongest models that hold, such as sequential or causal")
+		a.note("weaker", "weaker  ", "pass --classify for the strongest models that hold, such as sequential or causal")
 	}
-	if f.ReportDir == "" && o.Result.Verdict == checker.Invalid {
+	if f.ReportDir == "" && o.Result.Verdict == checker.Invalid && !a.console().brief() { // else the next command writes one
 		fmt.Fprintln(fitted(a.stdout), "report  none: pass --report DIR for a page with the timeline and drawings")
 	}
 	return errorOf(o.Result.Verdict)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/torture-harness/torture/cli/internal/terminal"
 	"github.com/torture-harness/torture/histories/store"
-	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/results/classify"
 	"github.com/torture-harness/torture/internal/results/filecheck"
 	"github.com/torture-harness/torture/internal/targets/registers"
@@ -40,10 +39,6 @@ func (a *app) classify(ctx context.Context, path string, stdin io.Reader, f file
 	if a.json {
 		printJSON(a.stdout, answer.Document())
 		return errorOf(answer.Verdict())
-	}
-	a.conclusion = layout.Conclusion{Subject: "strongest models", Sentence: answer.Headline()}
-	if answer.Family.Claimed != "" {
-		a.conclusion.Verdict, a.conclusion.Subject = capitals(answer.Verdict()), answer.Family.Claimed
 	}
 	a.suggest(a.next().AfterFile(a.args, path, f.ReportDir, answer.Verdict()))
 	text := answer.Text(terminal.Is(a.stdout))

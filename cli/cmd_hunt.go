@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/cli/internal/campaign"
 	"github.com/torture-harness/torture/cli/internal/site"
 	"github.com/torture-harness/torture/cli/internal/spec"
@@ -112,17 +111,22 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 	if c.Examine(ctx, tally) {
 		result, unsaved = c.End(tally)
 	}
-	if !a.json {
+	if a.console().detailed() {
 		a.console().printHuntVerdict(result)
 		a.console().printSums(result)
 	}
 	if view.shrink(ctx, tally) {
 		_, unsaved = c.End(tally)
 	}
+	page := ""
 	if c.Spec.Search.Shard.Of == 0 { // merge writes the page of shards
-		a.console().writeHuntPage(folder, result, a.limits)
+		page = a.console().writeHuntPage(folder, result, a.limits)
 	}
 	err = a.printHunt(result, true)
+	if a.console().brief() && page != "" && (a.result.Page == "" || result.ListsFinds()) {
+		a.result.Page = page
+		a.result.Add(layout.Verbatim, "detail", a.next().CommandLine("merge", folder, "--verbose"))
+	}
 	return errors.Join(failed(unsaved), err)
 }
 
@@ -130,11 +134,8 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 // the command that shrinks that run.
 func (con console) printShrinking(r hunts.Result) {
 	told := cmp.Or(r.Shrunk, r.Run).Run
-	for _, g := range r.Groups {
+	if g, examined := r.Examined(); examined {
 		e := g.Examination
-		if e == nil || cmp.Or(e.Run, g.Run) != told {
-			continue
-		}
 		fmt.Fprintln(fitted(con.stdout), "replays "+report.Plain(e.String(), 2000))
 		if e.ShrunkRun() != "" {
 			fmt.Fprintf(con.stdout, "whole run: %s\n", report.Plain(g.Run, 4000))
@@ -148,15 +149,18 @@ func (con console) printShrinking(r hunts.Result) {
 	}
 }
 
-// writeHuntPage writes the page of a hunt to the folder of its records, and prints its path. The
-// hunt's verdict stands without the page.
-func (con console) writeHuntPage(folder string, r hunts.Result, limits store.Limits) {
+// writeHuntPage writes the page of a hunt to the folder of its records, and returns its path, or "" after an error.
+// The hunt's verdict stands without the page.
+func (con console) writeHuntPage(folder string, r hunts.Result, limits store.Limits) string {
 	file := filepath.Join(folder, site.HuntPageName)
 	if err := site.WriteHunt(file, r, limits); err != nil {
 		printError(con.stderr, "torture: the page of the hunt is not written: ", err)
-	} else if len(r.Groups) > 0 {
+		return ""
+	}
+	if len(r.Groups) > 0 && !con.brief() {
 		con.warn("report of the hunt: %s", file)
 	}
+	return report.Plain(file, 4000)
 }
 
 // printHunt prints the result of a hunt or a merge. If summed is set, the terminal has its first
@@ -164,38 +168,46 @@ func (con console) writeHuntPage(folder string, r hunts.Result, limits store.Lim
 func (a *app) printHunt(r hunts.Result, summed bool) error {
 	last := cmp.Or(r.Shrunk, r.Run)
 	r.Run, r.Shrunk = withProgram(r.Run, a.torture()), withProgram(r.Shrunk, a.torture())
-	if a.json {
+	a.job.AddHunt(r)
+	con := a.console()
+	switch {
+	case a.json:
 		printJSON(a.stdout, r)
-	} else {
-		if !summed {
-			a.console().printSums(r)
+		return huntError(r.Tally)
+	case con.brief() && r.ListsFinds():
+		fmt.Fprint(fitted(a.stdout), r.GroupsText(), "\n\n")
+	case con.detailed() && !summed:
+		con.printSums(r)
+	}
+	if last != nil {
+		said := a.printOutcome(last, true)
+		if said != nil && !errors.As(said, new(verdictError)) {
+			printError(a.stderr, "torture: ", said)
 		}
-		if last != nil {
-			if said := a.printOutcome(last, true); said != nil && !errors.As(said, new(verdictError)) {
-				printError(a.stderr, "torture: ", said)
-			}
-			if worldkind.Named(last.Manifest.World).Spawns {
-				a.console().printShrinking(r)
-			}
+		if con.detailed() && worldkind.Named(last.Manifest.World).Spawns {
+			con.printShrinking(r)
 		}
 	}
-	a.conclusion = huntConclusion(r, a.conclusion)
-	a.job.AddHunt(r)
+	if con.brief() {
+		a.result = r.Brief(a.result)
+	} else {
+		_, next := r.Conclusion()
+		a.suggest(next)
+	}
 	return huntError(r.Tally)
 }
 
 // printHuntVerdict prints the verdict of a hunt, unless an error of torture takes its place.
 func (con console) printHuntVerdict(r hunts.Result) {
-	if con.screen() == nil && r.Failed == 0 { // a terminal ends with the conclusion
-		c := huntConclusion(r, layout.Conclusion{Verdict: capitals(checker.Invalid), Sentence: brokenGuarantee})
-		fmt.Fprintf(con.stdout, "%s  hunt: %s\n", c.Verdict, c.Sentence)
+	if r.Failed == 0 {
+		sentence, _ := r.Conclusion()
+		fmt.Fprintf(fitted(con.stdout), "%s  hunt: %s\n", capitals(r.Verdict), sentence)
 	}
 }
 
 // printSums prints the counts and the groups of a hunt.
 func (con console) printSums(r hunts.Result) {
 	terminal.Redraw(con.stderr, "")
-	r.Had = con.screen().Abridge(r.Had)
 	fmt.Fprintln(fitted(con.stdout), r)
 	if r.Vacuous > 0 {
 		fmt.Fprintln(fitted(con.stdout), "a vacuous run did too little for a verdict. For advice, repeat it with the command that is listed above for its seed")

@@ -75,7 +75,7 @@ waits for its shards, brings them into --store, and removes the Job. After an in
 
 // printMerged prints the result of a merge, and returns the error with which the command ends.
 func (a *app) printMerged(r hunts.Result) error {
-	if !a.json {
+	if a.console().detailed() {
 		fmt.Fprintf(fitted(a.stdout), "%s  %s of hunt %s\n", capitals(r.Verdict), plural.Count(r.Shards, "shard"), report.Plain(r.Settings.Command, 400))
 	}
 	err := a.printHunt(r, false)

@@ -70,7 +70,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 			ctx, stop := a.process.NotifyContext(cmd.Context())
 			defer stop()
 			verdict, hits, done := checker.Valid, 0, 0
-			var worst layout.Conclusion // of the first replay with the verdict
+			var worst layout.Brief // of the first replay with the verdict
 			for ; done < times && ctx.Err() == nil && !c.Stuck; done++ {
 				stopProgress := a.accompany(c, replay.Trial)
 				o, err := replay.Once(ctx)
@@ -92,7 +92,7 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 					hits++
 				}
 				if done == 0 || checker.Worse(verdict, o.Verdict) != verdict {
-					worst = a.conclusion
+					worst = a.result
 					worst.Next = a.next().AfterReplay(o, a.args, replay.Trial.Place.Repeatable())
 				}
 				verdict = checker.Worse(verdict, o.Verdict)
@@ -100,9 +100,9 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 					fmt.Fprintf(a.stderr, "replay %d of %d: %s\n", done+1, times, o.Verdict)
 				}
 			}
-			if times > 1 {
+			if times > 1 && !a.console().brief() {
 				fmt.Fprintf(a.stderr, "%d of %d replays were invalid\n", hits, done)
-			} else if !replay.Trial.Place.Repeatable() && verdict == checker.Valid {
+			} else if times == 1 && !replay.Trial.Place.Repeatable() && verdict == checker.Valid {
 				where := replay.Trial.Place.Title
 				if replay.Trial.Manifest.Program != nil {
 					where = "real time"
@@ -115,7 +115,10 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				fmt.Fprintf(a.stderr, "interrupted: %d of %d replays were not started\n", times-done, times)
 				verdict = checker.Worse(verdict, checker.Unknown)
 			}
-			a.conclusion = replaysConclusion(worst, verdict, hits, done, a.next().CommandLine(a.args...))
+			a.result = worst
+			if a.console().brief() {
+				a.result = replaysBrief(worst, verdict, hits, done, a.next().CommandLine(a.args...))
+			}
 			return errorOf(verdict)
 		},
 	}

@@ -86,8 +86,10 @@ func (a *app) printingRunner(ctx context.Context) findings.Runner {
 			return nil, err
 		}
 		if !a.json {
-			_ = a.printOutcome(o, false)       // its error is the verdict
-			a.conclusion = layout.Conclusion{} // the verdict of one run is not that of the command
+			_ = a.printOutcome(o, false) // its error is the verdict
+			a.result.Next = ""           // the command goes on
+			a.printBrief(nil)
+			a.result = layout.Brief{}
 			fmt.Fprintln(a.stdout)
 		}
 		if ctx.Err() != nil {

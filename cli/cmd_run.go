@@ -82,7 +82,7 @@ func runTarget(ctx context.Context, a *app, t targets.Target, s spec.Spec) (err 
 	o, err := a.addRun(a.conduct(ctx, tr, nil))
 	err = a.printOutcomeOr(o, err)
 	if o != nil {
-		a.conclusion.Next = a.next().AfterRun(s, o)
+		a.result.Next = a.next().AfterRun(s, o)
 	}
 	return err
 }

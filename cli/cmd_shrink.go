@@ -127,7 +127,7 @@ func (a *app) shrinkInContainers(ctx context.Context, tr *run.Trial, h histories
 		return errors.Join(failed(err), errorOf(small.Verdict))
 	}
 	said := a.printOutcome(small.Outcome, false)
-	fmt.Fprintln(fitted(a.stdout), small.Shrinking)
+	a.note("replays", "", small.Shrinking.String())
 	return errors.Join(failed(err), said)
 }
 

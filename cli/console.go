@@ -13,7 +13,7 @@ import (
 type console struct {
 	stdout, stderr io.Writer
 	json           bool   // results are printed as JSON
-	verbose        bool   // a terminal shows long lists whole
+	verbose        bool   // a terminal gets results in detail
 	program        string // the beginning of printed commands
 }
 
@@ -43,7 +43,7 @@ func (con console) screen() *layout.Screen {
 	if columns == 0 {
 		return nil
 	}
-	return &layout.Screen{Out: con.stdout, Width: columns, Verbose: con.verbose}
+	return &layout.Screen{Out: con.stdout, Width: columns}
 }
 
 // warn prints a line to stderr. It may contain text from outside, such as file names.

@@ -1,13 +1,12 @@
 package cli
 
 import (
-	"bytes"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -17,6 +16,7 @@ import (
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/internal/targets/maelstrom"
 	"github.com/torture-harness/torture/internal/testaid/short"
+	"github.com/torture-harness/torture/internal/testaid/tty"
 	"github.com/torture-harness/torture/targets/all"
 )
 
@@ -72,6 +72,10 @@ func TestTranscripts(t *testing.T) {
 	short.Skip(t, "the commands in the documents")
 	files := documents(t)
 	t.Chdir(t.TempDir()) // runs/ is there
+	err := os.Symlink(filepath.Join(filepath.Dir(files[0]), "examples"), "examples")
+	if err != nil {
+		t.Fatal(err)
+	}
 	commands := 0
 	for _, file := range files {
 		blocks := strings.Split(clitest.Read(t, file), "```")
@@ -122,23 +126,13 @@ func transcript(t *testing.T, line string) string {
 	if len(words) > 0 && words[0] == "explore" && !slices.Contains(words, "--for") {
 		words = append(words, "--for", "0") // the result must not depend on the machine's speed
 	}
-	var out screenText
-	if code := execute(words, &out, &out); code == exitUsage || code == exitFailed {
+	cmd := exec.Command(clitest.Self(t), words...)
+	cmd.Args[0] = "torture"
+	text := tty.Run(t, cmd, 100)
+	if code := cmd.ProcessState.ExitCode(); code == exitUsage || code == exitFailed {
 		t.Errorf("%s: exit %d", line, code)
 	}
-	return out.text.String()
-}
-
-// screenText collects stdout and stderr in the order in which they are written.
-type screenText struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (s *screenText) Write(b []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.Write(b)
+	return text
 }
 
 // TestPagesAreWhole requires that the generated pages have each command with its flags, each

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/hunt/hunts"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
@@ -30,7 +29,7 @@ func TestSoakOfAStalledSystem(t *testing.T) {
 	}
 	merged := do(t, "merge", moved, "--json")
 	merged.Want(t, exitUnknown, why)
-	if next := huntConclusion(clitest.Decode[hunts.Result](t, merged), layout.Conclusion{}).Next; !strings.Contains(next, filepath.Dir(clitest.StoredRuns(moved)[0])) {
+	if _, next := clitest.Decode[hunts.Result](t, merged).Conclusion(); !strings.Contains(next, filepath.Dir(clitest.StoredRuns(moved)[0])) {
 		t.Errorf("the next command is %q", next)
 	}
 	for _, text := range []string{clitest.Read(t, junit), clitest.Read(t, summary)} {

@@ -78,7 +78,9 @@ func (v simulatorView) shrink(ctx context.Context, tally *hunt.Tally) bool {
 	if v.spec.Search.NoShrink || k == nil || k.Run == nil || k.Err != nil || k.Run.Verdict != checker.Invalid {
 		return false
 	}
-	if !a.json {
+	if a.console().brief() {
+		a.warn("saved the whole run as %s", k.Run.Run)
+	} else if !a.json {
 		fmt.Fprintf(a.stdout, "saved the first invalid run in full, before any shrinking\nwhole run: %s\n", report.Plain(k.Run.Run, 4000))
 	}
 	if ctx.Err() != nil {

@@ -84,47 +84,59 @@ func (a *app) printOutcome(o *conduct.Outcome, reported bool) error {
 	o = withProgram(o, a.torture())
 	if a.json {
 		printJSON(a.stdout, o)
-	} else {
-		in, out := o.Input(), fitted(a.stdout)
-		if reported {
-			in.Error = ""
-		}
+		return errorOf(o.Verdict)
+	}
+	in := o.Input()
+	if reported {
+		in.Error = ""
+	}
+	if !a.console().brief() {
 		for _, line := range o.Transcript {
-			fmt.Fprintln(out, report.Plain(line, 2000))
+			fmt.Fprintln(fitted(a.stdout), report.Plain(line, 2000))
 		}
-		if err := a.printReport(in); err != nil {
-			return failed(err)
-		}
-		a.suggest(a.next().AfterOutcome(o))
-		if cut := o.Cut(); cut != "" && o.Verdict == checker.Invalid { // else it is the reason
-			fmt.Fprintln(out, "note: "+cut)
-		}
-		if o.Repeats != nil && o.State != store.Failed { // else that is the error
-			fmt.Fprintln(out, "note: "+o.Repeats.Note())
-		}
-		if e := o.Manifest.Explored; e != nil && len(e.Forbidden) > 0 {
-			fmt.Fprintln(out, report.Plain("note: the exploration has forbidden "+join(e.Forbidden)+", even where the target permits it", 2000))
-		}
-		if kinds := uncoveredFaults(o.Manifest, a.catalogue()); len(kinds) > 0 {
-			fmt.Fprintf(out, "note: the guarantees of %s do not cover %s, but were checked all the same: see %s targets show %s\n", o.Manifest.Target, join(kinds), a.torture(), o.Manifest.Target)
-		}
-		if m := o.Manifest; o.Verdict == checker.Invalid && replacesGuarantee(m, a.catalogue()) {
-			fmt.Fprintf(out, "note: the run was held to --model %s. For the guarantees of %s itself, see %s targets show %[2]s\n", m.Model, m.Target, a.torture())
-		}
+	}
+	if err := a.printReport(in); err != nil {
+		return failed(err)
+	}
+	a.result.Next = a.next().AfterOutcome(o)
+	if o.Repeats != nil && o.State != store.Failed { // else that is the error
+		a.note("replay", "note: ", o.Repeats.Note())
+	}
+	for _, caveat := range a.caveats(o) {
+		a.note("caveat", "note: ", caveat)
 	}
 	return errorOf(o.Verdict)
 }
 
-// printReport prints the result of a run or a file as text. On a terminal, it also sets the command's conclusion.
-func (a *app) printReport(in report.Input) error {
-	screen := a.console().screen()
-	if screen == nil {
-		return report.Text(a.stdout, in)
+// caveats returns what limits the verdict of o, beyond what its report says.
+func (a *app) caveats(o *conduct.Outcome) (all []string) {
+	m := o.Manifest
+	if cut := o.Cut(); cut != "" && o.Verdict == checker.Invalid { // else it is the reason
+		all = append(all, cut)
 	}
-	in.Colour = true
-	err := report.Text(screen, in)
-	a.conclusion = screen.Conclusion
-	return err
+	if e := m.Explored; e != nil && len(e.Forbidden) > 0 {
+		all = append(all, "the exploration has forbidden "+join(e.Forbidden)+", even where the target permits it")
+	}
+	if kinds := uncoveredFaults(m, a.catalogue()); len(kinds) > 0 {
+		all = append(all, fmt.Sprintf("the guarantees of %s do not cover %s, but were checked all the same: see %s targets show %[1]s", m.Target, join(kinds), a.torture()))
+	}
+	if o.Verdict == checker.Invalid && replacesGuarantee(m, a.catalogue()) {
+		all = append(all, fmt.Sprintf("the run was held to --model %s. For the guarantees of %s itself, see %s targets show %[2]s", m.Model, m.Target, a.torture()))
+	}
+	return all
+}
+
+// printReport prints the result of a run or a file in detail, or else makes it the command's short result.
+func (a *app) printReport(in report.Input) error {
+	if a.console().brief() {
+		a.result = report.Brief(in)
+		return nil
+	}
+	if screen := a.console().screen(); screen != nil {
+		in.Colour = true
+		return report.Text(screen, in)
+	}
+	return report.Text(a.stdout, in)
 }
 
 // replacesGuarantee reports whether a run holds the registers of a named target to another model

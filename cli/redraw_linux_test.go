@@ -10,7 +10,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"golang.org/x/sys/unix"
+	"github.com/creack/pty"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
 	"github.com/torture-harness/torture/cli/internal/terminal"
@@ -20,29 +20,22 @@ import (
 // pseudoTerminal returns both ends of a terminal with this number of columns.
 func pseudoTerminal(t *testing.T, columns uint16) (screen, program *os.File) {
 	t.Helper()
-	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	screen, program, err := pty.Open()
 	if err != nil {
 		t.Skip(err)
 	}
-	t.Cleanup(func() { screen.Close() })
-	n, err := unix.IoctlGetInt(int(screen.Fd()), unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0)
-	}
-	if err != nil {
-		t.Skip(err)
-	}
-	if program, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0); err != nil {
-		t.Skip(err)
-	}
-	t.Cleanup(func() { program.Close() })
+	t.Cleanup(func() {
+		screen.Close()
+		program.Close()
+	})
 	resize(t, screen, columns)
 	return screen, program
 }
 
 func resize(t *testing.T, screen *os.File, columns uint16) {
 	t.Helper()
-	if err := unix.IoctlSetWinsize(int(screen.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}); err != nil {
+	err := pty.Setsize(screen, &pty.Winsize{Rows: 24, Cols: columns})
+	if err != nil {
 		t.Fatal(err)
 	}
 }

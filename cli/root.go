@@ -69,10 +69,10 @@ type app struct {
 	programs       targets.Catalogue // the target of --bin, unless a user's target has its name
 	subcommands    subcommands
 
-	ofSettings *secret.Set       // the secrets of a run or a hunt, once its system is read
-	replaced   []replacement     // values of repeated flags of which the user has not yet been warned
-	omissions  []string          // notes on the default faults that the engine cannot inject
-	conclusion layout.Conclusion // the last lines on a terminal, unless an error ends the command
+	ofSettings *secret.Set   // the secrets of a run or a hunt, once its system is read
+	replaced   []replacement // values of repeated flags of which the user has not yet been warned
+	omissions  []string      // notes on the default faults that the engine cannot inject
+	result     layout.Brief  // the last lines on a terminal; after a result in detail, only the next command
 }
 
 // Main runs the command torture for these targets, with the arguments of the process. It
@@ -154,11 +154,8 @@ func (a *app) execute() (code int) {
 	if a.ofSettings != nil { // otherwise a dropped value may be a secret of a compose file that could not be read
 		a.warnOfRepeats()
 	}
-	code = exitCode(a.adviser().explainUnknownCommand(root, err), a.stderr)
-	if code != exitFailed && code != exitUsage {
-		a.printConclusion()
-	}
-	return code
+	a.printBrief(err)
+	return exitCode(a.adviser().explainUnknownCommand(root, err), a.stderr)
 }
 
 // newTopLevel returns the command torture with its commands. a.subcommands adds the levels below.
@@ -194,7 +191,7 @@ Easily confused:
 	root.PersistentFlags().StringVar(&a.store, "store", spec.StoreDefault, "directory of the recorded runs")
 	a.storeFlag = root.PersistentFlags().Lookup("store")
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print results as JSON")
-	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "show long lists in full, and write a log to stderr")
+	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "print results in detail, as a pipe gets them, and write a log to stderr")
 	root.AddCommand(newNodeCommand(a), newAgentCommand(a), newRelayCommand(), newHuntWorkerCommand(a), newHuntPodCommand(), newInterimCommand(a), newGuardianCommand())
 	if internalCommand(a.args) { // nodes start again and again, and the other commands take time to build
 		return root

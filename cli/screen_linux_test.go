@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -13,10 +12,10 @@ import (
 	"testing"
 
 	"github.com/torture-harness/torture/cli/internal/clitest"
-	"github.com/torture-harness/torture/internal/base/ansi"
 	"github.com/torture-harness/torture/internal/base/layout"
 	"github.com/torture-harness/torture/internal/testaid/short"
 	"github.com/torture-harness/torture/internal/testaid/stranger/strangertest"
+	"github.com/torture-harness/torture/internal/testaid/tty"
 )
 
 // A session runs commands in one folder, on a terminal of 80 by 24.
@@ -40,25 +39,14 @@ func (s session) command(line string) *exec.Cmd {
 	return cmd
 }
 
-// erased matches a line of progress, up to the sequence that erases it.
-var erased = regexp.MustCompile(`[^\n]*\r\x1b\[K`)
-
 // copied matches a line that the terminal may wrap, since only a command or an address follows its label.
 var copied = regexp.MustCompile(`^ *\w* +(torture [a-z]+ |https://\S+$)`)
 
 // text runs a command, verifies its exit code, and returns the text that stays on the terminal, without colours.
 func (s session) text(code int, line string) string {
 	s.t.Helper()
-	display, program := pseudoTerminal(s.t, 80)
 	cmd := s.command(line)
-	cmd.Stdout, cmd.Stderr = program, program
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	program.Close()
-	raw, _ := io.ReadAll(display) // ends with an error once the command has closed the terminal
-	_ = cmd.Wait()                // the exit code is verified below
-	text := strings.ReplaceAll(string(ansi.Strip(erased.ReplaceAll(raw, nil))), "\r\n", "\n")
+	text := tty.Run(s.t, cmd, 80)
 	if got := cmd.ProcessState.ExitCode(); got != code {
 		s.t.Fatalf("%s: exit code %d, want %d:\n%s", line, got, code, text)
 	}
@@ -112,16 +100,47 @@ func TestTerminalHasTheWordsOfAPipe(t *testing.T) {
 	}
 }
 
-func TestTerminalAbridgesWhatWasChecked(t *testing.T) {
+// Only a user's terminal gets the short result.
+func TestWhoGetsTheDetail(t *testing.T) {
 	s := newSession(t)
 	const run, late = "torture run raft --world sim --seed 2 --nemesis kill --aim one --time-limit 3s", "a final read of every written key"
-	if shown := strings.Join(s.shows(exitValid, run), "\n"); strings.Contains(shown, late) ||
-		!regexp.MustCompile(`\nchecked:\n  register: linearizability per key\n  and \d+ more \(--verbose\)\n`).MatchString(shown) {
-		t.Errorf("the list is not abridged:\n%s", shown)
+	if shown := s.text(exitValid, run); strings.Contains(shown, late) ||
+		!regexp.MustCompile(`\n  checked +register: linearizability per key; and \d+ more \(--verbose\)\n`).MatchString(shown) {
+		t.Errorf("the result is not short:\n%s", shown)
 	}
-	for _, whole := range []string{s.piped(run), strings.Join(s.shows(exitValid, "torture check "+s.lastRun()+" --verbose"), "\n")} {
-		if !strings.Contains(whole, late) {
-			t.Errorf("the list lacks %q:\n%s", late, whole)
+	check := "torture check " + s.lastRun()
+	inCI := exec.Command("env", "CI=true", clitest.Self(t), "check", filepath.Join(s.dir, s.lastRun()))
+	for _, whole := range []string{s.piped(run), s.text(exitValid, check+" --verbose"), tty.Run(t, inCI, 80)} {
+		if !strings.Contains(whole, late) || strings.Count(whole, "VALID") != 1 {
+			t.Errorf("want one verdict, and %q:\n%s", late, whole)
+		}
+	}
+}
+
+// The whole output of these commands fits a screen, and has its verdict and its anomaly once.
+func TestResultsFitOneScreen(t *testing.T) {
+	s := newSession(t)
+	s.piped("torture gen list-append --anomaly G2-item --out h.edn")
+	for line, once := range map[string][]string{
+		"run raft --world sim --seed 7 --time-limit 40s --nemesis kill,partition":           {"VALID", "runs/2"},
+		"run raft --world sim --seed 7 --bug local-reads --nemesis partition":               {"INVALID", "stale-read", "answered “read k4” with 44", "n2 (follower) was cut off"},
+		"run 2pc --bug forget-prepared --time-limit 8s --world sim --swarm --seed 1":        {"INVALID", "early-release", "voted yes on T2", "read-locked key 3"},
+		"hunt raft --bug local-reads --nemesis partition --time-limit 5s --workers 1":       {"INVALID", "stale-read", "1 invalid"},
+		"hunt chain --bug ack-at-head --nemesis none --time-limit 1s --workers 1 --seeds 1": {"INVALID", "1 invalid"},
+		"check h.edn": {"INVALID", "G2-item)", "read key 10 without 1"},
+	} {
+		text := tty.Run(t, s.command("torture "+line), 100)
+		rows := 0
+		for row := range strings.Lines(text) {
+			rows += max(1, (layout.Width(row)+99)/100)
+		}
+		if rows > 24 {
+			t.Errorf("%s has %d rows:\n%s", line, rows, text)
+		}
+		for _, phrase := range once {
+			if strings.Count(text, phrase) != 1 {
+				t.Errorf("%s must have %q once:\n%s", line, phrase, text)
+			}
 		}
 	}
 }
@@ -135,13 +154,12 @@ func TestNoCommandIsFolded(t *testing.T) {
 	}
 }
 
-// concludes runs a command, and verifies that its last lines are the verdict, a sentence and a next
-// command. The patterns must match the beginnings of these. It returns the next command.
+// concludes runs a command, and verifies that it ends with a verdict, a sentence and a next command, in that order.
+// The patterns must match the beginnings of these. It returns the next command.
 func (s session) concludes(code int, line, verdict, sentence, next string) string {
 	s.t.Helper()
 	text := strings.Join(s.shows(code, line), "\n")
-	last := text[strings.LastIndex(text, "\n\n")+2:]
-	found := regexp.MustCompile(`^` + verdict + `.*\n` + sentence + `.*(?:\n.+){0,4}\nnext    (` + next + `.*)$`).FindStringSubmatch(last)
+	found := regexp.MustCompile(`(?m)^` + verdict + `.*\n(?:.*\n)*  ` + sentence + `.*\n(?:.*\n)*  next +(` + next + `.*)\z`).FindStringSubmatch(text)
 	if found == nil {
 		s.t.Fatalf("%s does not end with %q, %q and %q:\n%s", line, verdict, sentence, next, text)
 	}
@@ -151,17 +169,17 @@ func (s session) concludes(code int, line, verdict, sentence, next string) strin
 func TestNextCommandsLeadFromAVacuousRunToAHunt(t *testing.T) {
 	s := newSession(t)
 	const run = "torture run raft --world sim --seed 2 --nemesis kill --aim all --budget all --time-limit 3s"
-	next := s.concludes(exitVacuous, run, "VACUOUS  raft/register", "Too little happened: none of", "torture run raft --aim one ")
-	next = s.concludes(exitValid, next, "VALID  raft/register", `No anomaly was found in \d+ operations`, "torture hunt raft --aim one ")
+	next := s.concludes(exitVacuous, run, "VACUOUS  raft/register", `Too little happened: \S+ none of`, "torture run raft --aim one ")
+	next = s.concludes(exitValid, next, "VALID  raft/register", `load +\d+ operations`, "torture hunt raft --aim one ")
 	if strings.Contains(next, "--seed") {
 		t.Errorf("a hunt has no seed: %s", next)
 	}
 	s.text(exitValid, next+" --dry-run")
-	if piped := s.piped(run); strings.Count(piped, "VACUOUS") != 1 || strings.Contains(piped, "\nnext ") {
+	if piped := s.piped(run); strings.Count(piped, "VACUOUS") != 1 || strings.Contains(piped, " next ") {
 		t.Errorf("a pipe has a conclusion:\n%s", piped)
 	}
 	next = s.concludes(exitVacuous, "torture run total --world sim --seed 1 --nemesis kill --time-limit 500ms", "VACUOUS", "Too little", "torture run total .*--time-limit 30s")
-	s.concludes(exitValid, next, "VALID", "No anomaly", "torture hunt total")
+	s.concludes(exitValid, next, "VALID", "checked", "torture hunt total")
 }
 
 func TestNextCommandLowersTheBudget(t *testing.T) {
@@ -174,31 +192,34 @@ func TestNextCommandLowersTheBudget(t *testing.T) {
 func TestNextCommandsLeadFromAFindToItsReport(t *testing.T) {
 	s := newSession(t)
 	const hunt = "torture hunt raft --bug local-reads --nemesis partition --time-limit 5s --workers 1"
-	next := s.concludes(exitInvalid, hunt+" --no-shrink", `INVALID  \d+ seeds?: .*1 invalid`, "stale-read: ", "torture shrink runs/")
-	next = s.concludes(exitInvalid, next, "INVALID  raft/", "stale-read: ", `torture replay runs/\S+-shrunk`)
-	s.concludes(exitInvalid, next+" --times 2", "INVALID  .*2 of 2 replays were invalid", "stale-read: ", "torture serve")
+	next := s.concludes(exitInvalid, hunt+" --no-shrink", "INVALID  raft/", `stale-read(?s:.*)hunt +\d+ seeds?: .*1 invalid`, "torture shrink runs/")
+	next = s.concludes(exitInvalid, next, "INVALID  raft/", "stale-read", `torture replay runs/\S+-shrunk`)
+	s.concludes(exitInvalid, next+" --times 2", "INVALID  raft/", "stale-read(?s:.*)replays +2 of 2 were invalid", "torture serve")
 }
 
 func TestHuntsWithoutAFindConclude(t *testing.T) {
 	s := newSession(t)
 	const hunt = "torture hunt total --nemesis none --steady --seeds 2 --workers 1 --time-limit "
-	next := s.concludes(exitValid, hunt+"3s", "VALID  2 seeds: 2 valid", "No run broke a guarantee", "torture hunt total .*--first 2 --seeds 2")
+	next := s.concludes(exitValid, hunt+"3s", "VALID  hunt  2 seeds: 2 valid", "No run broke a guarantee", "torture hunt total .*--first 2 --seeds 2")
 	s.concludes(exitValid, next, "VALID", "No run broke", "torture hunt total .*--first 4 ")
-	s.concludes(exitVacuous, hunt+"100ms", "VACUOUS  2 seeds: 2 vacuous", "Too little happened", "torture run total .*--seed 0")
+	s.concludes(exitVacuous, hunt+"100ms", "VACUOUS  hunt  2 seeds: 2 vacuous", "Too little happened", "torture run total .*--seed 0")
 
-	merge := s.concludes(exitValid, hunt+"3s --store shards --shard 1/2", "VALID  1 seed", "No run broke", "torture merge shards")
-	s.concludes(exitUnknown, merge, "UNKNOWN  1 seed", "The hunt is incomplete: ", "torture help merge")
+	merge := s.concludes(exitValid, hunt+"3s --store shards --shard 1/2", "VALID  hunt  1 seed", "No run broke", "torture merge shards")
+	s.concludes(exitUnknown, merge, "UNKNOWN  hunt  1 seed", "The hunt is incomplete: ", "torture help merge")
 	s.piped(hunt + "3s --store shards --shard 2/2")
-	next = s.concludes(exitValid, merge, "VALID  2 seeds", "No run broke", "torture hunt total --first 2 --seeds 2 ")
+	next = s.concludes(exitValid, merge, "VALID  hunt  2 seeds", "No run broke", "torture hunt total --first 2 --seeds 2 ")
 	s.text(exitValid, next+" --dry-run")
 }
 
 func TestCheckOfAFileConcludes(t *testing.T) {
 	s := newSession(t)
 	s.piped("torture gen list-append --anomaly G2-item --out h.edn")
-	next := s.concludes(exitInvalid, "torture check h.edn", "INVALID  list-append", `write skew \(G2-item\): op `, "torture check h.edn --report h-report")
-	s.concludes(exitInvalid, next, "INVALID", `write skew \(G2-item\): op `, "torture help anomalies")
-	s.concludes(exitValid, "torture check h.edn --classify --model snapshot-isolation", "VALID  snapshot-isolation", "the history satisfies ", "torture check ")
+	next := s.concludes(exitInvalid, "torture check h.edn", "INVALID  list-append", `write skew \(G2-item\): `, "torture check h.edn --report h-report")
+	s.concludes(exitInvalid, next, "INVALID", `write skew \(G2-item\): `, "torture help anomalies")
+	classified := s.text(exitValid, "torture check h.edn --classify --model snapshot-isolation")
+	if strings.Count(classified, "the history satisfies ") != 1 || !strings.Contains(classified, "\n  next     torture check ") {
+		t.Errorf("want the answer once, and a next command:\n%s", classified)
+	}
 	if text := s.text(exitInvalid, "torture check h.edn --json"); !json.Valid([]byte(text)) {
 		t.Errorf("--json on a terminal: %s", text)
 	}
@@ -280,7 +301,7 @@ func TestSoakGoesOnAfterItsLastRound(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := s.text(exitValid, "torture hunt --at "+d.Address+" --client ./client --workload set --time-limit 1s --rate 300 --recovery 200ms --first 7 --for 1ms")
-	if _, next, _ := strings.Cut(text, "\nnext"); !strings.Contains(strings.Join(strings.Fields(next), " ")+" ", "--first 8 ") {
+	if _, next, _ := strings.Cut(text, "\n  next"); !strings.Contains(strings.Join(strings.Fields(next), " ")+" ", "--first 8 ") {
 		t.Errorf("the next soak does not begin with seed 8:\n%s", text)
 	}
 }

@@ -27,15 +27,20 @@ func explainRun(in Input) []story.Sentence {
 		return nil
 	}
 	anomalies := withoutStats(in.Result).Anomalies
+	if !in.explains(anomalies) {
+		return nil
+	}
+	return explain(in, anomalies)
+}
+
+// explains reports whether the anomalies get an explanation. Without roles and faults, that of a file may only repeat the anomaly.
+func (in Input) explains(anomalies []checker.Anomaly) bool {
 	hasSteps := func(a checker.Anomaly) bool { return len(a.Steps) > 0 }
 	hasRule := func(a checker.Anomaly) bool {
 		a.Part = cmp.Or(a.Part, in.Result.Checker)
 		return story.HasRule(a)
 	}
-	if in.ofFile() && (slices.ContainsFunc(anomalies, hasSteps) || !slices.ContainsFunc(anomalies, hasRule)) {
-		return nil // without roles and faults, an explanation would only repeat the anomaly
-	}
-	return explain(in, anomalies)
+	return !in.ofFile() || !slices.ContainsFunc(anomalies, hasSteps) && slices.ContainsFunc(anomalies, hasRule)
 }
 
 func storyRun(in Input) story.Run {
@@ -47,8 +52,14 @@ func storyRun(in Input) story.Run {
 	return r
 }
 
-// unpromisedCaveat begins each explanation of a run with faults that its system need not survive.
-const unpromisedCaveat = "With these flags, %[1]s promises nothing under %[2]s. So the anomaly shows a limit of its guarantees, and is no proof of a defect in %[1]s."
+// unpromised returns the caveat of a run with faults that its system need not survive, or "" for any other run.
+func (in Input) unpromised() string {
+	if len(in.Unpromised) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("With these flags, %[1]s promises nothing under %[2]s. So the anomaly shows a limit of its guarantees, and is no proof of a defect in %[1]s.",
+		in.Manifest.Target, strings.Join(in.Unpromised, ", "))
+}
 
 // clockCaveat ends each explanation of a run in which the clock of a real system jumps.
 const clockCaveat = "A jump of torture's clocks does not move the kernel's timers. So during the fault, a wait until a time of day, as in pthread_cond_timedwait, " +
@@ -57,8 +68,8 @@ const clockCaveat = "A jump of torture's clocks does not move the kernel's timer
 // explain returns the escaped sentences about one of the anomalies.
 func explain(in Input, anomalies []checker.Anomaly) []story.Sentence {
 	sentences := story.Explain(storyRun(in), anomalies)
-	if len(in.Unpromised) > 0 {
-		sentences = slices.Insert(sentences, 0, story.Sentence{Text: fmt.Sprintf(unpromisedCaveat, in.Manifest.Target, strings.Join(in.Unpromised, ", "))})
+	if caveat := in.unpromised(); caveat != "" {
+		sentences = slices.Insert(sentences, 0, story.Sentence{Text: caveat})
 	}
 	if modelsClock(in.History) {
 		sentences = append(sentences, story.Sentence{Text: clockCaveat})

@@ -47,12 +47,8 @@ func censusOf(h histories.History) (c census) {
 	return c
 }
 
-// footer writes what the clients and faults did, what was checked, and where the files are.
-func (t text) footer() {
-	h := t.in.History
-	c := censusOf(h)
-	fmt.Fprintln(t)
-	t.failover()
+// summary returns the numbers of calls by their outcome, and the length of h, from which c was taken.
+func (c census) summary(h histories.History) string {
 	did := fmt.Sprintf("%s: %s ok, %s fail, %s info", plural(c.calls, "operation"),
 		number(c.outcomes[histories.OK]), number(c.outcomes[histories.Fail]), number(c.outcomes[histories.Info]))
 	if c.outcomes[histories.Info] > 0 {
@@ -61,8 +57,17 @@ func (t text) footer() {
 	if n := h.Len(); n > 0 {
 		did += ", in " + brief(time.Duration(h.Time(n-1)))
 	}
+	return did
+}
+
+// footer writes what the clients and faults did, what was checked, and where the files are.
+func (t text) footer() {
+	h := t.in.History
+	c := censusOf(h)
+	fmt.Fprintln(t)
+	t.failover()
 	t.rows("system", realsystem.Describe(t.in.Manifest))
-	t.row("clients", did)
+	t.row("clients", c.summary(h))
 	if c.nemesis {
 		var parts []string
 		for _, k := range faultCounts(faults(h)) {
@@ -76,14 +81,14 @@ func (t text) footer() {
 	t.rowEach("stages", stageLines(t.in.Result))
 	t.rows("events", t.in.Reached)
 	t.rows("figures", programFigures(t.in))
-	checked := t.screen().Abridge(t.in.Result.Checked)
+	checked := t.in.Result.Checked
 	if t.in.Result.Verdict != checker.Valid { // the reasons for the verdict need the room
 		checked = wrap(checked, textWidth)
 	}
 	t.list("checked", checked)
-	t.list("defects tested for, and not found", t.screen().Abridge(t.in.Finds))
+	t.list("defects tested for, and not found", t.in.Finds)
 	t.list("defects not tested for, and what to try next", t.in.Misses)
-	t.list("not checked", t.screen().Abridge(t.in.Result.Unchecked))
+	t.list("not checked", t.in.Result.Unchecked)
 	if t.validRun() {
 		t.permitted()
 	}

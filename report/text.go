@@ -80,9 +80,6 @@ func (t text) result() {
 	}
 	t.table()
 	t.footer()
-	if screen := t.screen(); screen != nil {
-		screen.Conclusion = conclusionOf(t.in)
-	}
 }
 
 // validRun reports whether t is the result of a valid run, which begins with what was tested.
@@ -97,32 +94,43 @@ func (t text) paint(code, s string) string {
 }
 
 const (
-	bold   = "1"
-	dim    = "2"
-	red    = "1;31"
-	green  = "1;32"
-	yellow = "1;33"
+	bold = "1"
+	dim  = "2"
+	red  = "1;31"
 )
-
-var verdictColours = map[checker.Verdict]string{
-	checker.Valid: green, checker.Invalid: red, checker.Unknown: yellow, checker.Vacuous: yellow,
-}
 
 // title writes the verdict and the run's target. It adds why the verdict is no proof, or why
 // torture failed.
 func (t text) title() {
 	r := t.in.Result
-	line := t.paint(verdictColours[r.Verdict], strings.ToUpper(r.Verdict.String())) + "  " + t.paint(bold, plain(t.in.title()))
+	word := strings.ToUpper(r.Verdict.String())
+	line := t.paint(layout.VerdictColour(word), word) + "  " + t.paint(bold, plain(t.in.title()))
+	if facts := t.in.titleFacts(); facts != "" {
+		line += "  " + t.paint(dim, facts)
+	}
+	fmt.Fprintln(t, line)
+	if why := unproven(r); why != "" {
+		t.hanging("", "validity is not proven: "+plain(clip(why, 600)))
+	}
+	if t.in.Error != "" {
+		for _, l := range strings.SplitN(t.in.Error, "\n", 4) {
+			fmt.Fprintf(t, "%s %s\n", t.paint(red, "torture failed:"), plain(clip(l, 300)))
+		}
+	}
+}
+
+// titleFacts returns the parameters of the run that follow its title, such as "sim · seed 7".
+func (in Input) titleFacts() string {
 	var facts []string
-	for _, f := range t.in.facts() {
+	for _, f := range in.facts() {
 		switch f[0] {
 		case "world":
 			facts = append(facts, f[1])
 		case "nemesis":
-			kinds := t.in.Manifest.Nemesis
-			if t.in.Manifest.Schedule { // shrinking removes faults
+			kinds := in.Manifest.Nemesis
+			if in.Manifest.Schedule { // shrinking removes faults
 				kinds = nil
-				for _, k := range faultCounts(faults(t.in.History)) {
+				for _, k := range faultCounts(faults(in.History)) {
 					kinds = append(kinds, k.Kind)
 				}
 			}
@@ -136,18 +144,7 @@ func (t text) title() {
 			facts = append(facts, f[0]+" "+f[1])
 		}
 	}
-	if len(facts) > 0 {
-		line += "  " + t.paint(dim, plain(strings.Join(facts, " · ")))
-	}
-	fmt.Fprintln(t, line)
-	if why := unproven(r); why != "" {
-		t.hanging("", "validity is not proven: "+plain(clip(why, 600)))
-	}
-	if t.in.Error != "" {
-		for _, l := range strings.SplitN(t.in.Error, "\n", 4) {
-			fmt.Fprintf(t, "%s %s\n", t.paint(red, "torture failed:"), plain(clip(l, 300)))
-		}
-	}
+	return plain(strings.Join(facts, " · "))
 }
 
 // unproven returns the reason why r is valid without proof, or "" for any other result.
@@ -275,11 +272,7 @@ func (t text) anomalies(lines int) {
 		t.explanation(sentences)
 	}
 	if t.in.ofFile() && r.Verdict == checker.Invalid {
-		if t.screen() != nil {
-			t.abridgedFileAnomalies(r)
-		} else {
-			t.fileAnomalies(r)
-		}
+		t.fileAnomalies(r)
 		return
 	}
 	apart := true // an empty line separates anomalies, except similar ones that have no ops
@@ -310,25 +303,6 @@ func (t text) anomalies(lines int) {
 	}
 	if more := total(r) - len(r.Anomalies); more > 0 {
 		fmt.Fprintf(t, "\n%s\n", t.paint(dim, fmt.Sprintf("… and %d more", more)))
-	}
-}
-
-// abridgedFileAnomalies writes the first anomaly of each kind in r to a terminal, or all if that is verbose.
-func (t text) abridgedFileAnomalies(r checker.Result) {
-	shown := oneOfEachKindFirst(asEvidence(t.in, r.Anomalies))
-	if !t.screen().Verbose {
-		shown = firstOfEachKind(shown)
-	}
-	for _, a := range shown {
-		fmt.Fprintln(t)
-		t.evidence(a, callsShown)
-	}
-	if more := total(r) - len(shown); more > 0 {
-		where := ""
-		if len(r.Anomalies) > len(shown) {
-			where = fmt.Sprintf(": --verbose lists up to %d of each kind", checker.CasesMax)
-		}
-		fmt.Fprintf(t, "\n%s\n", t.paint(dim, fmt.Sprintf("… and %s more%s", number(more), where)))
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/torture-harness/torture/internal/testaid/tty"
 )
 
 const (
@@ -90,7 +92,7 @@ func readerWithoutEngine(t *testing.T, files, name string) reader {
 	return r
 }
 
-// expect runs a command, and requires the output shown and the exit code that belongs to it.
+// expect runs a command on a terminal, and requires the output shown and the exit code that belongs to it.
 // Numbers may differ, and "…" at the end of a line stands for any text.
 func (r reader) expect(command, shown string) {
 	if err := r.try(command, shown); err != nil {
@@ -102,7 +104,7 @@ func (r reader) expect(command, shown string) {
 func (r reader) try(command, shown string) error {
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Dir = r.dir
-	out, err := cmd.CombinedOutput()
+	out := tty.Run(r, cmd, 100)
 	r.Logf("$ %s\n%s", command, out)
 
 	code := 0
@@ -113,11 +115,11 @@ func (r reader) try(command, shown string) error {
 		code = 1
 	}
 	if cmd.ProcessState.ExitCode() != code {
-		return fmt.Errorf("the command ended with %v: want the exit code %d", err, code)
+		return fmt.Errorf("the command ended with %v: want the exit code %d", cmd.ProcessState, code)
 	}
 	const number = `\d+(?:,\d{3})*`
 	pattern := regexp.MustCompile(number).ReplaceAllLiteralString(regexp.QuoteMeta(shown), number)
-	if !regexp.MustCompile(strings.ReplaceAll(pattern, "…\n", "(?s:.*)")).Match(out) {
+	if !regexp.MustCompile(strings.ReplaceAll(pattern, "…\n", "(?s:.*)")).MatchString(out) {
 		return fmt.Errorf("the output differs from the manual, which shows\n%s", shown)
 	}
 	return nil

@@ -12,11 +12,8 @@ const LabelWidth = 8
 // A Screen is a writer that folds each line to the width of a terminal. It holds back a line until
 // its line break. Package report also lays out a result for a Screen in another way than for a pipe.
 type Screen struct {
-	Out     io.Writer
-	Width   int  // in columns
-	Verbose bool // long lists are shown whole
-	// Conclusion is that of the result that was written last. The command prints it after its own notes.
-	Conclusion Conclusion
+	Out   io.Writer
+	Width int // in columns
 
 	partial []byte // the line that has no line break yet
 	err     error

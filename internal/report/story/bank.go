@@ -122,7 +122,7 @@ func (s *scene) transfers() []Sentence {
 		if slices.Contains(matching, c) {
 			text += fmt.Sprintf(": the sums differ by exactly %d", max(sum-total, total-sum))
 		}
-		steps = append(steps, Step{s.time(i), text})
+		steps = append(steps, Step{Time: s.time(i), Text: text})
 	}
 	if more := len(all) - len(shown); more > 0 {
 		steps = append(steps, Step{Text: "and " + plural.Count(more, "other transfer")})
@@ -130,7 +130,7 @@ func (s *scene) transfers() []Sentence {
 	if steps == nil {
 		return nil
 	}
-	return []Sentence{{"The transfers that the read may reflect in part:", steps}}
+	return []Sentence{{Text: "The transfers that the read may reflect in part:", Steps: steps}}
 }
 
 // transferWords returns the words for the argument of a transfer, such as "5 from 1 to 2", or "".

@@ -203,14 +203,14 @@ func (t *chronicle) sentence(about string, remarks ...string) []Sentence {
 	}
 	var steps []Step
 	for _, e := range all {
-		steps = append(steps, Step{t.time(e.op), t.who(e) + " " + t.what(e)})
+		steps = append(steps, Step{Time: t.time(e.op), Text: t.who(e) + " " + t.what(e), Vital: e.vital})
 	}
 	for _, r := range remarks {
 		if r != "" {
 			steps = append(steps, Step{Text: r})
 		}
 	}
-	return []Sentence{{strings.TrimSpace("Step by step "+strings.TrimSpace(about)) + ":", steps}}
+	return []Sentence{{Text: strings.TrimSpace("Step by step "+strings.TrimSpace(about)) + ":", Steps: steps, Timeline: true}}
 }
 
 func (t *chronicle) who(e event) string {

@@ -58,7 +58,7 @@ func (s *scene) faults() []Sentence {
 	if len(steps) == 1 {
 		return sentences(c.heading + ": " + steps[0].Text)
 	}
-	return []Sentence{{c.heading + ":", steps}}
+	return []Sentence{{Text: c.heading + ":", Steps: steps}}
 }
 
 // links returns a clause about what the simulated network does to messages without a fault, or "".

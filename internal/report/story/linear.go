@@ -63,9 +63,9 @@ func (s *scene) otherCalls() []Sentence {
 		if s.h.Type(i) == histories.Invoke {
 			text += ", with unknown outcome"
 		}
-		steps = append(steps, Step{s.time(i), text})
+		steps = append(steps, Step{Time: s.time(i), Text: text})
 	}
-	return []Sentence{{"The calls that rule it out:", steps}}
+	return []Sentence{{Text: "The calls that rule it out:", Steps: steps}}
 }
 
 // reappeared tells a write of a register whose value was found before and after another one.

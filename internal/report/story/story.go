@@ -39,12 +39,16 @@ type Run struct {
 
 // Sentence is a sentence of an explanation. If it has steps, Text is their heading.
 type Sentence struct {
-	Text  string
-	Steps []Step
+	Text     string
+	Steps    []Step
+	Timeline bool // the steps lead to the anomaly that the sentence before sums up
 }
 
 // Step is an event that led to an anomaly. Without a time, it is a remark about the events.
-type Step struct{ Time, Text string }
+type Step struct {
+	Time, Text string
+	Vital      bool // the event is a part of the anomaly itself
+}
 
 // String returns the sentence with its steps on one line.
 func (s Sentence) String() string {

@@ -44,7 +44,7 @@ func (s *scene) conflict() []Sentence {
 		clauses := slices.Compact(appendSome(appendSome(nil, w.follows(before)), w.precedes(out, next.Op)))
 		steps = append(steps, s.transactionStep(out.Op, strings.Join(clauses, ", and ")))
 	}
-	return []Sentence{{heading, steps}}
+	return []Sentence{{Text: heading, Steps: steps}}
 }
 
 // transactionStep returns the step in which the transaction of op i did something.
@@ -130,7 +130,7 @@ func (s *scene) divergence() []Sentence {
 				for n, i := range s.ops {
 					steps = append(steps, s.transactionStep(i, "read "+value(lists[n][at])+" there"))
 				}
-				return []Sentence{{fmt.Sprintf("Two reads of key %s disagree about element %d of its list:", clip(s.Key, 70), at+1), steps}}
+				return []Sentence{{Text: fmt.Sprintf("Two reads of key %s disagree about element %d of its list:", clip(s.Key, 70), at+1), Steps: steps}}
 			}
 		}
 	}
@@ -148,7 +148,7 @@ func (s *scene) lostUpdate() []Sentence {
 		}
 		steps = append(steps, s.transactionStep(i, fmt.Sprintf("read %s, and %s %s", ending(onKey[0][2]), s.writeWords().verb, value(onKey[write][2]))))
 	}
-	return []Sentence{{"Two transactions read the same state of key " + clip(s.Key, 70) + ", and both changed it:", steps}}
+	return []Sentence{{Text: "Two transactions read the same state of key " + clip(s.Key, 70) + ", and both changed it:", Steps: steps}}
 }
 
 // ending returns a value for display. Of a long list it has only the last elements.
