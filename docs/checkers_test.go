@@ -43,7 +43,7 @@ func writeCheckers(_ *testing.T, p *page) {
 		}
 	}
 	p.text("## Further checkers of runs\n\nThe result of a run may name these checkers too. `--checker` cannot select them.")
-	p.text("### judge\n\nThis checker is [your program](../own-workload.md), which `--judge` names.")
+	p.text("### judge\n\nThis checker is [your program](../clients.md#your-own-workload), which `--judge` names.")
 	p.text("### read-back\n\nThis checker makes a run vacuous unless a final read has succeeded for every written key.")
 	p.text("### service\n\nThis checker requires that the system as a whole [serves requests again](../recovery.md) after the faults. " +
 		"It repeats that share of the verdict of [recovery](#recovery), which reports the anomalies.")

@@ -11,7 +11,7 @@ import (
 // TestPagesAreWhole of that package compares the page with the declared commands and flags.
 func writeCommands(t *testing.T, p *page) {
 	p.intro("Commands and flags", `This page has the help of every command, as 'torture COMMAND --help' prints it.
-[Targets](targets.md) add flags of their own. [The command line](../command-line.md) explains exit codes and signals.`)
+[Targets](targets.md) add flags of their own. [The command line](../runs.md) explains exit codes and signals.`)
 	root := helpOf(t, "")
 	var commands []string
 	var common, topics []row

@@ -10,7 +10,7 @@ import (
 )
 
 func writeFindings(_ *testing.T, p *page) {
-	p.intro("Findings", `A finding is a published defect or documented weakness of a [shipped system](../systems.md). This page lists them, as
+	p.intro("Findings", `A finding is a published defect or documented weakness of a [shipped system](../examples.md#shipped-systems). This page lists them, as
 'torture findings' does. 'torture reproduce NAME' runs a finding and its control. The control is the same run with one
 flag changed, and must be valid.`)
 	for _, system := range systems.Systems() {

@@ -157,7 +157,7 @@ func writeLimits(t *testing.T, p *page) {
 disk space that torture spends on them. 'torture help limits' prints them too.
 
 The size of a history in bytes and the number of its keys have no limit. The files in a run's directory must be regular files.
-[Exploration](../explore.md) says what an exhaustive search leaves out, and 'torture help timing' says how long the phases
+[Exploration](../simulator.md#exploration) says what an exhaustive search leaves out, and 'torture help timing' says how long the phases
 of a run last.`)
 	for _, a := range areas(t) {
 		p.text("## %s", capital(a.name))

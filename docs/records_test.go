@@ -24,7 +24,7 @@ var recordReaders = map[string][]string{"commit": {"atomic-commit"}, "primary": 
 func writeRecords(t *testing.T, p *page) {
 	p.intro("Records of nodes", `A record is an event by which a node reports on itself, such as a vote. Its type is 'info', its process is the node, and
 its 'f' is the name of the record. This page lists the fields of each record's value.
-[The checkers of patterns](../../internals/pattern-checkers.md) judge an algorithm by these records.`)
+[The checkers of patterns](../../internals/algorithms.md#checkers-of-patterns) judge an algorithm by these records.`)
 	files, err := filepath.Glob(recordDir + "*.go")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%s has %d files: %v", recordDir, len(files), err)

@@ -46,11 +46,11 @@ func writeRequests(t *testing.T, p *page) {
 		case len(w.Models) > 0:
 			p.text("`--model` is one of %s. The default is %s.", code(w.Models...), code(w.Model))
 		case w.Model != "":
-			p.text("`--model` is a [consistency model of transactions](../transactions.md). The default is %s.", code(w.Model))
+			p.text("`--model` is a [consistency model of transactions](../checkers.md#transactions). The default is %s.", code(w.Model))
 		}
 		writeExchanges(p, w.Requests)
 		for _, v := range w.Variants {
-			p.text("The [variant](../variants.md) %s %s.", code(v.Name), inline(v.Doc))
+			p.text("The [variant](../clients.md#variants) %s %s.", code(v.Name), inline(v.Doc))
 			writeExchanges(p, v.Requests)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func writeTargets(_ *testing.T, p *page) {
-	p.intro("Targets, their flags and planted bugs", `This page lists the declarations of the [built-in targets](../targets.md) and the [shipped systems](../systems.md).
+	p.intro("Targets, their flags and planted bugs", `This page lists the declarations of the [built-in targets](../simulator.md#built-in-targets) and the [shipped systems](../examples.md#shipped-systems).
 'torture targets show NAME' prints them too.
 
 * '--aim' and '--budget' accept the roles. '--nodes' changes the number of nodes in the role that is marked as variable.

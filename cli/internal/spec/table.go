@@ -142,7 +142,7 @@ var table = slices.Concat(
 	}, {
 		Name: "sequence", Value: "NAME", field: func(s *Spec) any { return &s.Base.Sequence },
 		traits: realOnly | injects | drawsFaults | yields, Choices: sequence.Names(),
-		Usage: "instead of random faults, repeat a scripted scenario, such as crashing a node again during its recovery. The scenarios are described in docs/reference/sequences.md: " + strings.Join(sequence.Names(), ", "),
+		Usage: "instead of random faults, repeat a scripted scenario, such as crashing a node again during its recovery. The scenarios are described in docs/reference/triggers.md#sequences: " + strings.Join(sequence.Names(), ", "),
 	}, {
 		Name: "budget", Value: "NODES", field: func(s *Spec) any { return &s.Base.Budget },
 		traits: injects | drawsFaults, initial: "minority", Choices: []string{"minority", "all", "1", "2"},

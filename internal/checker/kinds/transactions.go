@@ -31,7 +31,7 @@ var listAppend = slices.Concat([]Kind{
 
 var rwRegister = slices.Concat([]Kind{
 	garbageRead.reword("a register may only hold values that a client wrote"),
-	kind("cyclic-versions", "the values of a register must have one order").note("The [sources of that order](../transactions.md#the-order-of-a-registers-values) contradict each other."),
+	kind("cyclic-versions", "the values of a register must have one order").note("The [sources of that order](../checkers.md#the-order-of-a-registers-values) contradict each other."),
 	g1a,
 	futureRead,
 	internal.reword("a transaction must see its own earlier reads and writes"),
