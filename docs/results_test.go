@@ -20,30 +20,6 @@ const (
 	huntsDir    = "internal/hunt/hunts"
 )
 
-// wordings replace the comments that do not describe a field by themselves, since they continue that of its struct or of
-// a neighbor. A key has the names of the struct and the field.
-var wordings = map[string]string{
-	"Result.Groups":          "the finds, see below",
-	"Result.Unchecked":       "for a soak: says that losses across rounds are not checked",
-	"Coverage.Had":           "the common defects that had a chance to show",
-	"Coverage.Reached":       "what has occurred in the runs",
-	"Coverage.StalledRun":    "the directory of the round that Stalled names",
-	"Coverage.StalledRepeat": "the command that repeats that round",
-	"Fault.Kind":             "the kind of fault",
-	"Declaration.Advice":     "why it would help",
-	"Group.Known":            "--known lists the find",
-	"Example.Seed":           "the seed of an example",
-	"Example.Repeat":         "the command that repeats it",
-	"Example.Workload":       "its workload, unless that is the hunt's first",
-	"Examination.Before":     "the frequency with all faults up to the end of the damage",
-	"Examination.After":      "that of the smallest schedule, without the replay that accepted it",
-	"Examination.Replays":    "number of replays",
-	"Examination.OldAlone":   "for an upgrade: the frequency with the old version throughout; Replays leaves these out",
-	"Examination.NewAlone":   "the same with the new version",
-	"Examination.Order":      "the services in the order of their upgrades, if there were several",
-	"Examination.Reversed":   "the frequency with the opposite order; Replays leaves these out",
-}
-
 func writeResults(t *testing.T, p *page) {
 	p.intro("Results in JSON", `This page lists the fields of results. Durations are in nanoseconds. Most fields are absent if they are empty, 0 or false.
 An op is the number of an event in the history. Do not parse sentences, since their wording may change.`)
@@ -135,7 +111,7 @@ func objectOf(name string, structs map[string]*ast.StructType) (o jsonObject) {
 		}
 		key, _, _ := strings.Cut(reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json"), ",")
 		if key != "-" {
-			o = append(o, jsonField{f.Names[0].Name, key, oneLine(cmp.Or(wordings[name+"."+f.Names[0].Name], f.Comment.Text(), f.Doc.Text()))})
+			o = append(o, jsonField{f.Names[0].Name, key, oneLine(cmp.Or(f.Comment.Text(), f.Doc.Text()))})
 		}
 	}
 	return o

@@ -14,12 +14,12 @@ import (
 
 // Coverage has the common defects that a hunt in containers aims at, and the situations that its runs reached.
 type Coverage struct {
-	Had    []string `json:"had-chance,omitempty"` // those that had a chance to show
+	Had    []string `json:"had-chance,omitempty"` // the common defects that had a chance to show
 	Lacked []string `json:"no-chance,omitempty"`  // the others, unless a find may be one of them
 	// Overlooked are those of Lacked that no checker of the hunt's runs would notice.
 	Overlooked []string `json:"overlooked,omitempty"`
 
-	Reached  reach.Counts `json:"reached,omitzero"`
+	Reached  reach.Counts `json:"reached,omitzero"`    // what has occurred in the runs
 	NeverRan []Fault      `json:"never-ran,omitempty"` // the faults of the hunt that no run has verified
 
 	VariantsLacking []string `json:"variants-lacking,omitempty"` // variants that the client could add
@@ -29,10 +29,9 @@ type Coverage struct {
 	Shortfall *Shortfall `json:"shortfall,omitempty"`
 
 	// Stalled is the reason to doubt that the system of a soak kept serving, or "".
-	Stalled string `json:"stalled,omitempty"`
-	// StalledRun is the directory of the round that Stalled names, and StalledRepeat the command that repeats it.
-	StalledRun    string `json:"stalled-run,omitempty"`
-	StalledRepeat string `json:"stalled-repeat,omitempty"`
+	Stalled       string `json:"stalled,omitempty"`
+	StalledRun    string `json:"stalled-run,omitempty"`    // the directory of the round that Stalled names
+	StalledRepeat string `json:"stalled-repeat,omitempty"` // the command that repeats that round
 }
 
 // A Shortfall has the likeliest losses of a database that a hunt has not tested before its end.
@@ -58,15 +57,15 @@ func (s *Shortfall) common(other *Shortfall) *Shortfall {
 
 // A Fault is a kind of fault, at any node or at those of one role.
 type Fault struct {
-	Kind string `json:"kind"`
+	Kind string `json:"kind"`         // the kind of fault
 	At   string `json:"at,omitempty"` // a service or a declared role, "leader" or "follower"
 }
 
 // A Declaration is an addition to a compose file.
 type Declaration struct {
-	Key    string `json:"key"` // under x-torture
-	Advice string `json:"advice"`
-	Lines  string `json:"lines"` // an override file, with placeholders in angle brackets
+	Key    string `json:"key"`    // under x-torture
+	Advice string `json:"advice"` // why it would help
+	Lines  string `json:"lines"`  // an override file, with placeholders in angle brackets
 }
 
 // add adds the coverage of another shard. first means that c has none yet.

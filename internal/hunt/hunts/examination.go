@@ -36,19 +36,15 @@ type Examination struct {
 
 	// The frequencies leave out the replays that a smaller failure has cancelled. Failing replays may last longer, and
 	// are then cancelled more often. So Before may be too low.
-	Before  Frequency `json:"before"`         // of the schedule with all faults up to the end of the damage
-	After   Frequency `json:"after"`          // of the smallest one, without the replay that accepted it
-	Total   Frequency `json:"total,omitzero"` // of the smallest one, with all its replays
-	Control Frequency `json:"control"`        // of a load without faults that lasts at least as long
-	Replays int       `json:"replays"`        // in all
-	// OldAlone and NewAlone count the replays of a run with an upgrade in which all nodes had one version throughout.
-	// Replays leaves them out.
-	OldAlone Frequency `json:"old-alone,omitzero"`
-	NewAlone Frequency `json:"new-alone,omitzero"`
-	// Order has the services in the order in which the run has upgraded them, if there were several. Reversed counts the
-	// replays with the opposite order. Replays leaves them out too.
-	Order    []string  `json:"order,omitempty"`
-	Reversed Frequency `json:"reversed,omitzero"`
+	Before   Frequency `json:"before"`             // the frequency with all faults up to the end of the damage
+	After    Frequency `json:"after"`              // that of the smallest schedule, without the replay that accepted it
+	Total    Frequency `json:"total,omitzero"`     // of the smallest one, with all its replays
+	Control  Frequency `json:"control"`            // of a load without faults that lasts at least as long
+	Replays  int       `json:"replays"`            // number of replays
+	OldAlone Frequency `json:"old-alone,omitzero"` // for an upgrade: the frequency with the old version throughout; Replays leaves these out
+	NewAlone Frequency `json:"new-alone,omitzero"` // the same with the new version
+	Order    []string  `json:"order,omitempty"`    // the services in the order of their upgrades, if there were several
+	Reversed Frequency `json:"reversed,omitzero"`  // the frequency with the opposite order; Replays leaves these out
 	// SecondTries is the number of failed starts that were repeated. Replays leaves them out.
 	SecondTries int `json:"second-tries,omitempty"`
 }

@@ -22,12 +22,12 @@ type Group struct {
 	Cause    string   `json:"cause,omitempty"`
 	Sentence string   `json:"sentence,omitempty"` // describes the anomaly of the example
 	With     []string `json:"with,omitempty"`     // sorted kinds of the other anomalies in its seeds
-	Known    bool     `json:"known"`
-	Entry    string   `json:"entry"`           // the line of --known that matches the group, or those that would; see Lines
-	Note     string   `json:"note,omitempty"`  // names the kinds in the line of a known group that may be mistyped
-	Seeds    int      `json:"seeds"`           // number of seeds that showed it
-	Faults   []string `json:"faults"`          // the fewest kinds of faults that showed it
-	Under    []string `json:"under,omitempty"` // the kinds of faults that preceded it too often for a coincidence
+	Known    bool     `json:"known"`              // --known lists the find
+	Entry    string   `json:"entry"`              // the line of --known that matches the group, or those that would; see Lines
+	Note     string   `json:"note,omitempty"`     // names the kinds in the line of a known group that may be mistyped
+	Seeds    int      `json:"seeds"`              // number of seeds that showed it
+	Faults   []string `json:"faults"`             // the fewest kinds of faults that showed it
+	Under    []string `json:"under,omitempty"`    // the kinds of faults that preceded it too often for a coincidence
 	Example           // a seed that the anomaly begins, with few faults; or any that was kept
 
 	// Standstill is true if the symptom makes its seeds unknown, and not invalid. Cause is then the path of a checker.

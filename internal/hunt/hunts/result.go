@@ -15,13 +15,12 @@ import (
 // Result is the result of a hunt or a merge, as --json prints it.
 type Result struct {
 	*hunt.Tally
-	Groups []Group  `json:"groups,omitempty"`
+	Groups []Group  `json:"groups,omitempty"` // the finds
 	Absent []string `json:"absent,omitempty"` // entries of --known that no seed has matched
 	Coverage
 	// Warning is the reason why a valid hunt says little, or "".
-	Warning string `json:"warning,omitempty"`
-	// Unchecked is AcrossRounds for a soak, else "".
-	Unchecked string `json:"unchecked,omitempty"`
+	Warning   string `json:"warning,omitempty"`
+	Unchecked string `json:"unchecked,omitempty"` // for a soak: says that losses across rounds are not checked
 	// unmerged are the folders of hunts without shards in the stores of a merge.
 	unmerged []string
 

@@ -22,12 +22,12 @@ type sighting struct {
 
 // An Example is one of the seeds with a symptom.
 type Example struct {
-	Seed   uint64 `json:"seed"`
-	Run    string `json:"run,omitempty"` // its directory, if it was kept
-	Repeat string `json:"repeat,omitempty"`
+	Seed   uint64 `json:"seed"`             // the seed of an example
+	Run    string `json:"run,omitempty"`    // its directory, if it was kept
+	Repeat string `json:"repeat,omitempty"` // the command that repeats it
 	System string `json:"system,omitempty"` // the nodes and settings that it drew for a real system, in words
 
-	Workload string `json:"workload,omitempty"` // "": that of the hunt's Settings
+	Workload string `json:"workload,omitempty"` // its workload, unless that is the hunt's first
 }
 
 // sightings has the sightings of a hunt, by their symptoms. Its size does not grow with the number of seeds.
