@@ -38,6 +38,6 @@ func (a *app) removeData(ctx context.Context, tr *run.Trial, o *conduct.Outcome)
 		defer cancel()
 		_ = external.Remove(ctx, s, firstKey) // the run's own error says what is wrong, and at most an empty table stays
 	default:
-		a.inform(advice)
+		fmt.Fprintln(a.stderr, advice) // a folded command could not be pasted
 	}
 }

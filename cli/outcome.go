@@ -26,7 +26,7 @@ import (
 func (a *app) conductor() *conduct.Conductor {
 	return &conduct.Conductor{
 		Targets: a.catalogue(), Places: places(a.containers), Sabotage: a.sabotage,
-		Store: a.store, Args: a.args, Program: a.torture(), Limits: a.limits, Logger: a.runLogger, Say: a.inform, Leaves: a.process.SetAdvice, Watch: a.console().watch,
+		Store: a.store, Args: a.args, Program: a.torture(), Limits: a.limits, Logger: a.runLogger, Say: a.inform, Terse: a.console().brief(), Leaves: a.process.SetAdvice, Watch: a.console().watch,
 		Exit: func() { a.process.Exit(exitFailed) }, Hang: a.hangLimit, Handler: a.handlerLimit, Trust: a.trust,
 	}
 }

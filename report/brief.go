@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -56,16 +57,23 @@ func FirstOf(phrases []string) string {
 	return fmt.Sprintf("%s; and %d more (--verbose)", phrases[0], len(phrases)-1)
 }
 
+// uncheckedShown is the number of unchecked properties for which a screen has room.
+const uncheckedShown = 6
+
 // coverage adds what a valid run has tested, and what it has not.
 func (b *briefing) coverage() {
 	in, services := b.in, b.in.services()
 	b.add(layout.Vital, "checked", services.Annotate(FirstOf(in.Result.Checked)))
 	b.activity(layout.Vital)
-	b.add(layout.Useful, "stages", stageLines(in.Result)...)
+	b.stages()
 	b.add(layout.Useful, "figures", strings.Join(programFigures(in), "; "))
 	b.add(layout.Vital, "untested", services.Annotate(FirstOf(in.Misses)))
-	if len(in.Result.Unchecked) > 0 {
-		b.add(layout.Vital, "caveat", "not checked: "+services.Annotate(FirstOf(in.Result.Unchecked)))
+	unchecked := in.Result.Unchecked
+	if len(unchecked) > uncheckedShown {
+		unchecked = append(slices.Clone(unchecked[:uncheckedShown-1]), FirstOf(unchecked[uncheckedShown-1:]))
+	}
+	for _, phrase := range services.AnnotateAll(unchecked) {
+		b.add(layout.Vital, "caveat", "not checked: "+phrase)
 	}
 	if r := in.Result; len(r.Permitted) > 0 {
 		b.add(layout.Vital, "caveat", "permitted anomalies: "+strings.Join(kindCounts(r, r.Permitted), ", "))
@@ -117,8 +125,19 @@ func (b *briefing) activity(rank layout.Rank) {
 		b.add(rank, "faults", faultSummary(faultCounts(faults(b.in.History))))
 	}
 	if all, _ := downtime.OutagesIn(b.in.Result.Stats); len(all) > 0 && !told {
-		o := slices.MaxFunc(all, func(a, b downtime.Outage) int { return int(a.Duration - b.Duration) })
+		o := slices.MaxFunc(all, func(a, b downtime.Outage) int { return cmp.Compare(a.Duration, b.Duration) })
 		b.add(rank, "outage", fmt.Sprintf("the longest, of %s, lasted %s, %s", o.Subject(), o.Length(), b.in.services().Annotate(o.Cause())))
+	}
+}
+
+// stages adds the failed requests in each stage of a deployment.
+func (b *briefing) stages() {
+	var counts []string
+	for _, s := range downtime.StagesIn(b.in.Result) {
+		counts = append(counts, fmt.Sprintf("%s %s of %s", s.Name, number(s.Failed), number(s.Requests)))
+	}
+	if counts != nil {
+		b.add(layout.Important, "stages", "failed requests: "+strings.Join(counts, "; "))
 	}
 }
 
@@ -136,7 +155,8 @@ func faultSummary(counts []kindCount) string {
 	return fmt.Sprintf("%s of %d kinds%s", number(sum.Count), len(counts), sum.unverified())
 }
 
-// failover adds the failoverBlock, and reports whether the run has one. Only the first row of each label has the given rank.
+// failover adds the failoverBlock, and reports whether the run has one. The lost writes are vital.
+// Of the other rows, only the first of each label has the given rank.
 func (b *briefing) failover(rank layout.Rank) bool {
 	block, label := failoverOf(b.in), ""
 	for i, row := range block.Rows {
@@ -144,10 +164,13 @@ func (b *briefing) failover(rank layout.Rank) bool {
 		if i == 0 {
 			text += " (times in UTC)"
 		}
-		if row[0] == "" {
+		label = cmp.Or(row[0], label)
+		switch {
+		case row[0] == "":
 			b.Add(rank+1, label, text)
-		} else {
-			label = row[0]
+		case label == lostLabel:
+			b.Add(layout.Vital, label, text)
+		default:
 			b.Add(rank, label, text)
 		}
 	}

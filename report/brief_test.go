@@ -18,7 +18,7 @@ func TestBriefKeepsCaveats(t *testing.T) {
 	for want, in := range map[string]Input{
 		"caveat validity is not proven: out of budget":       {Result: checker.Result{Verdict: checker.Valid, Unproven: "out of budget"}},
 		"caveat permitted anomalies: stale-read":             {Result: checker.Result{Verdict: checker.Valid, Permitted: stale}},
-		"caveat not checked: recovery; and 1 more":           {Result: checker.Result{Verdict: checker.Valid, Unchecked: []string{"recovery", "logs"}}},
+		"caveat not checked: recovery not checked: logs":     {Result: checker.Result{Verdict: checker.Valid, Unchecked: []string{"recovery", "logs"}}},
 		"untested split brain (--aim leader)":                {Result: checker.Result{Verdict: checker.Valid}, Misses: []string{"split brain (--aim leader)"}},
 		"guessed sets":                                       {Result: checker.Result{Verdict: checker.Valid}, Guess: "sets"},
 		"error the disk is full":                             {Result: invalid, Error: "the disk is full"},

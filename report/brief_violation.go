@@ -8,6 +8,7 @@ import (
 
 	"github.com/torture-harness/torture/checker"
 	"github.com/torture-harness/torture/internal/base/layout"
+	"github.com/torture-harness/torture/internal/checker/failover"
 	"github.com/torture-harness/torture/internal/report/story"
 )
 
@@ -32,7 +33,10 @@ func (b *briefing) violation() {
 		b.Headline += ": " + oneLine(o.Rule) + "."
 	}
 	if in.explains(r.Anomalies) {
-		b.tell(layout.Vital, slices.Concat(o.Damage, o.Events))
+		if s, found := failover.SummaryIn(r.Stats); !found || s.Loss == nil || s.Loss.Writes == 0 { // else the row lost tells the damage
+			b.tell(layout.Vital, o.Damage)
+		}
+		b.tell(layout.Vital, o.Events)
 		b.tell(layout.Useful, o.Context)
 		b.tell(layout.Important, aboutProgram(in, r.Anomalies))
 	} else {
@@ -41,6 +45,7 @@ func (b *briefing) violation() {
 	b.add(layout.Important, "also", strings.Join(kindCounts(r, others), ", "))
 	b.add(layout.Important, "models", ruledOut(r))
 	b.faults(o.Faults)
+	b.stages()
 	b.add(layout.Vital, "caveat", o.Doubt)
 	b.add(layout.Vital, "caveat", FirstOf(Timeouts(in, o.Anomaly)))
 	b.add(layout.Vital, "caveat", in.unpromised())

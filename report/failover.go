@@ -15,6 +15,9 @@ import (
 // promotionsShown is the number of promotions that a failoverBlock lists.
 const promotionsShown = 4
 
+// lostLabel is the label of the row with the lost writes.
+const lostLabel = "lost"
+
 // A failoverBlock tells a drill, or the changes of a database's primary, in times of day.
 type failoverBlock struct {
 	Day  string      // with the time zone
@@ -40,7 +43,7 @@ func failoverOf(in Input) (b failoverBlock) {
 	}
 	b.add(label, primaryLines(s)...)
 	b.add("outage", longestOutages(in, s)...)
-	b.add("lost", lossLine(s.Loss))
+	b.add(lostLabel, lossLine(s.Loss))
 	b.add("replicas", replicaLines(s, began)...)
 	return b
 }

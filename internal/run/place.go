@@ -55,6 +55,8 @@ type Setting struct {
 	Dir string       // the run's directory
 	Log *zap.Logger  // never nil
 	Say func(string) // shows progress to the user; never nil
+	// Terse keeps from Say the routine steps that the result tells too.
+	Terse bool
 	// Program is the command with which the user started torture. Commands that torture
 	// prints begin with it.
 	Program string

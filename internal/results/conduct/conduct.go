@@ -52,6 +52,7 @@ type Conductor struct {
 	// too. If it is nil, the log goes to file only.
 	Logger func(file *os.File) *zap.Logger
 	Say    func(string) // shows a message to the user
+	Terse  bool         // see run.Setting
 	Leaves func(string) // is given the command that the user needs if the process dies now; "": none
 	// Watch is called at the start of a run. note then gets each op as it is recorded,
 	// and stop is called at the end.
@@ -236,7 +237,7 @@ func (c *Conductor) play(ctx context.Context, tr *run.Trial, r *store.Run, same 
 			hunted.Send(hunted.Report{Notice: line})
 		}
 	}
-	setting := run.Setting{Dir: string(r.Dir), Log: log, Say: say, Program: c.program()}
+	setting := run.Setting{Dir: string(r.Dir), Log: log, Say: say, Terse: c.Terse, Program: c.program()}
 	world, err := tr.Place.Launch(ctx, tr, setting)
 	launched.Store(true)
 	if left(err) {

@@ -43,8 +43,9 @@ func (c Commands) launch(ctx context.Context, tr *run.Trial, s run.Setting) (run
 		return nil, err
 	}
 	m := tr.Manifest
-	if s.Say(fmt.Sprintf("drill: the command of --fault will run after %v of load", drill.Calm(m))); c.Heal != "" {
-		s.Say(fmt.Sprintf("drill: the command of --heal follows %v after its end, or at once if the run is interrupted", m.Interval))
+	narrate(s, "the command of --fault will run after %v of load", drill.Calm(m))
+	if c.Heal != "" {
+		narrate(s, "the command of --heal follows %v after its end, or at once if the run is interrupted", m.Interval)
 	}
 	attendance := w.attendances(ctx)
 	d, err := newDrilled(w, c, drill.CommandLimit(m), s)
@@ -159,7 +160,14 @@ func (d *drilled) heal() (*child.Exit, error) {
 }
 
 func (d *drilled) announce(flag, command string) {
-	d.setting.Say(fmt.Sprintf("drill: running %s at %.1fs: %s", flag, d.Now().Duration().Seconds(), d.secrets.Command(command)))
+	narrate(d.setting, "running %s at %.1fs: %s", flag, d.Now().Duration().Seconds(), d.secrets.Command(command))
+}
+
+// narrate tells the user of a routine step of a drill, unless s is terse.
+func narrate(s run.Setting, format string, args ...any) {
+	if !s.Terse {
+		s.Say("drill: " + fmt.Sprintf(format, args...))
+	}
 }
 
 // conclude masks and logs the end of the command of a flag. It returns err with the end of the output. exit may be nil.
