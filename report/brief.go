@@ -109,12 +109,17 @@ func (b *briefing) reasons() {
 	b.add(layout.Important, "also", reasons[1:]...)
 	b.activity(layout.Useful)
 	for i, advice := range b.in.Advice {
-		b.add(firstIs(layout.Vital, i), "try", services.Annotate(advice))
+		b.add(rankOf(i), "try", services.Annotate(advice))
 	}
 }
 
-// firstIs returns rank for the first element of a list, and the next lower rank for the element i after it.
-func firstIs(rank layout.Rank, i int) layout.Rank { return rank + layout.Rank(min(i, 1)) }
+// rankOf returns the rank of element i of a list, of which only the first must be shown.
+func rankOf(i int) layout.Rank {
+	if i == 0 {
+		return layout.Vital
+	}
+	return layout.Useful
+}
 
 // activity adds what the clients and the faults did, and the longest outage.
 func (b *briefing) activity(rank layout.Rank) {

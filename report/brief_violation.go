@@ -66,7 +66,7 @@ func (b *briefing) faults(clauses []string) {
 		b.add(layout.Important, "faults", "none before the anomaly")
 	default:
 		for i, clause := range clauses { // the latest is the likeliest to matter
-			b.add(firstIs(layout.Important, len(clauses)-1-i), "faults", clause)
+			b.add(rankOf(len(clauses)-1-i), "faults", clause)
 		}
 	}
 	b.failover(layout.Important)

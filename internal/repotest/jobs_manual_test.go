@@ -2,13 +2,9 @@ package repotest
 
 import (
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 )
-
-// byTiming matches the phrases whose form depends on the timing of a run: a heading of faults, and a duration.
-var byTiming = regexp.MustCompile(`Of \d+ faults[^:]*:|within \S+`)
 
 // TestJobsManual runs the commands of the manual's section on background jobs. The stall of Celery depends on
 // a race, so its command gets several tries.
@@ -21,7 +17,6 @@ func TestJobsManual(t *testing.T) {
 	r := readerOf(t, "examples/celery", "celery")
 	for _, found := range blocksUnder(t, "docs/manual/applications.md", "Test background jobs") {
 		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
-		shown = byTiming.ReplaceAllString(shown, "…\n")
 		err := r.try(command, shown)
 		for n := 1; err != nil && n < tries && strings.Contains(shown, "INVALID"); n++ {
 			err = r.try(command, shown)

@@ -15,7 +15,6 @@ func TestUpgradeManual(t *testing.T) {
 	r := readerOf(t, "examples/payments", "payments")
 	for _, found := range blocksUnder(t, "docs/manual/applications.md", "Test a deployment") {
 		command, shown, _ := strings.Cut(strings.TrimPrefix(found[3], "$ "), "\n")
-		// The row lists the longest outages by their start. Timing decides whether an earlier one precedes the manual's.
-		r.expect(command, strings.Replace(shown, "\noutages ", "\noutages …\n", 1))
+		r.expect(command, shown)
 	}
 }
