@@ -103,7 +103,7 @@ func runAsReader(t *testing.T, page string, script []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shorter := strings.NewReplacer("--seeds 2000", "--seeds 2", "--seeds 3000", "--seeds 2", "torture matrix ", "torture matrix --seeds 1 ", "runs/…", "runs/*-sim-7")
+	shorter := strings.NewReplacer("--seeds 2000", "--seeds 2", "--seeds 3000", "--seeds 2", "torture matrix ", "torture matrix --seeds 1 ", "runs/…", "$(ls -d runs/2* | head -1)")
 	home := dir
 	for _, command := range script {
 		if folder, ok := strings.CutPrefix(command, "cd "); ok {

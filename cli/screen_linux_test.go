@@ -124,7 +124,7 @@ func TestResultsFitOneScreen(t *testing.T) {
 	for line, once := range map[string][]string{
 		"run raft --world sim --seed 7 --time-limit 40s --nemesis kill,partition":           {"VALID", "runs/2"},
 		"run raft --world sim --seed 7 --bug local-reads --nemesis partition":               {"INVALID", "stale-read", "answered “read k4” with 44", "n2 (follower) was cut off"},
-		"run 2pc --bug forget-prepared --time-limit 8s --world sim --swarm --seed 1":        {"INVALID", "early-release", "voted yes on T2", "read-locked key 3"},
+		"run 2pc --bug forget-prepared --time-limit 8s --world sim --swarm --seed 1":        {"INVALID", "early-release", "write-locked key 3", "voted yes on T2", "read-locked key 3"},
 		"hunt raft --bug local-reads --nemesis partition --time-limit 5s --workers 1":       {"INVALID", "stale-read", "1 invalid"},
 		"hunt chain --bug ack-at-head --nemesis none --time-limit 1s --workers 1 --seeds 1": {"INVALID", "1 invalid"},
 		"check h.edn": {"INVALID", "G2-item)", "read key 10 without 1"},
@@ -169,7 +169,7 @@ func (s session) concludes(code int, line, verdict, sentence, next string) strin
 func TestNextCommandsLeadFromAVacuousRunToAHunt(t *testing.T) {
 	s := newSession(t)
 	const run = "torture run raft --world sim --seed 2 --nemesis kill --aim all --budget all --time-limit 3s"
-	next := s.concludes(exitVacuous, run, "VACUOUS  raft/register", `Too little happened: \S+ none of`, "torture run raft --aim one ")
+	next := s.concludes(exitVacuous, run, "VACUOUS  raft/register", "Too little happened: none of", "torture run raft --aim one ")
 	next = s.concludes(exitValid, next, "VALID  raft/register", `load +\d+ operations`, "torture hunt raft --aim one ")
 	if strings.Contains(next, "--seed") {
 		t.Errorf("a hunt has no seed: %s", next)

@@ -80,11 +80,14 @@ func (b *briefing) tell(rank layout.Rank, sentences []story.Sentence) {
 			b.step(rank, "", s.Text)
 		}
 		for j, step := range s.Steps {
-			stepRank := max(rank, layout.Useful)
-			if step.Vital || j >= len(s.Steps)-briefSteps {
-				stepRank = max(rank, layout.Important)
+			stepRank := layout.Useful
+			switch {
+			case step.Vital || j >= len(s.Steps)-briefSteps:
+				stepRank = layout.Important
+			case step.Crash:
+				stepRank = layout.Background
 			}
-			b.step(stepRank, step.Time, step.Text)
+			b.step(max(rank, stepRank), step.Time, step.Text)
 		}
 	}
 }

@@ -45,7 +45,8 @@ func (t text) fileAnomalies(r checker.Result) {
 		if lines -= 1 + strings.Count(block.String(), "\n"); lines < 0 && shown >= kinds {
 			break
 		}
-		fmt.Fprint(t, "\n", block)
+		fmt.Fprintln(t)
+		t.evidence(a, callsShown) // a terminal gets another layout than the block
 		shown++
 	}
 	if more := total(r) - shown; more > 0 {

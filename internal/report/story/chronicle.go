@@ -26,6 +26,7 @@ type event struct {
 	what      string
 	vital     bool // it is part of the anomaly
 	took      role // the role that the nodes took, if that is the event
+	crash     bool // the nodes crashed
 	restart   bool // the nodes restarted
 }
 
@@ -114,6 +115,7 @@ func (t *chronicle) addOutages() {
 			continue
 		}
 		t.add(o.crash, "%s%s", t.crash(o), t.company(o, all, nodes))
+		t.latest().crash = true
 		if t.back(o.restart) {
 			t.add(o.restart, "restarted")
 			t.latest().restart = true
@@ -203,7 +205,7 @@ func (t *chronicle) sentence(about string, remarks ...string) []Sentence {
 	}
 	var steps []Step
 	for _, e := range all {
-		steps = append(steps, Step{Time: t.time(e.op), Text: t.who(e) + " " + t.what(e), Vital: e.vital})
+		steps = append(steps, Step{Time: t.time(e.op), Text: t.who(e) + " " + t.what(e), Vital: e.vital, Crash: e.crash || e.restart})
 	}
 	for _, r := range remarks {
 		if r != "" {

@@ -48,6 +48,7 @@ type Sentence struct {
 type Step struct {
 	Time, Text string
 	Vital      bool // the event is a part of the anomaly itself
+	Crash      bool // the event is a crash or a restart, which the faults tell too
 }
 
 // String returns the sentence with its steps on one line.
