@@ -49,10 +49,10 @@ func (a *app) note(label, lead, text string) {
 func capitals(v checker.Verdict) string { return strings.ToUpper(v.String()) }
 
 // replaysBrief returns the short result of the command replay, whose verdict is v. worst is that of
-// its worst replay, and hits of its done replays were invalid. again is its command line.
-func replaysBrief(worst layout.Brief, v checker.Verdict, hits, done int, again string) layout.Brief {
+// its worst replay, and hits of its done replays were invalid. lastPage is the report of the last one, and again is the command line.
+func replaysBrief(worst layout.Brief, lastPage string, v checker.Verdict, hits, done int, again string) layout.Brief {
 	if worst.Verdict != capitals(v) {
-		return layout.Brief{Verdict: capitals(v), Subject: plural.Count(done, "replay"), Headline: "The replays were cut short.", Next: again}
+		return layout.Brief{Verdict: capitals(v), Subject: plural.Count(done, "replay"), Headline: "The replays were cut short.", Page: lastPage, Next: again}
 	}
 	if done > 1 {
 		worst.Add(layout.Vital, "replays", fmt.Sprintf("%d of %d were invalid", hits, done))

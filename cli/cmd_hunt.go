@@ -123,11 +123,17 @@ func huntHere(ctx context.Context, a *app, c *campaign.Campaign, view huntView) 
 		page = a.console().writeHuntPage(folder, result, a.limits)
 	}
 	err = a.printHunt(result, true)
-	if a.console().brief() && page != "" && (a.result.Page == "" || result.ListsFinds()) {
-		a.result.Page = page
-		a.result.Add(layout.Verbatim, "detail", a.next().CommandLine("merge", folder, "--verbose"))
-	}
+	a.offerHuntPage(page, result)
 	return errors.Join(failed(unsaved), err)
+}
+
+// offerHuntPage adds the page of a hunt, and the command that prints its detail, to the short result. page is "" if there
+// is none. The result of a single find keeps the report of its run.
+func (a *app) offerHuntPage(page string, r hunts.Result) {
+	if a.console().brief() && page != "" && (a.result.Page == "" || r.ListsFinds()) {
+		a.result.Page = report.Plain(page, 4000)
+		a.result.Add(layout.Verbatim, "detail", a.next().CommandLine("merge", filepath.Dir(page), "--verbose"))
+	}
 }
 
 // printShrinking ends the story of a hunt in containers. It prints the examination of the run that the story has told, or
@@ -160,7 +166,7 @@ func (con console) writeHuntPage(folder string, r hunts.Result, limits store.Lim
 	if len(r.Groups) > 0 && !con.brief() {
 		con.warn("report of the hunt: %s", file)
 	}
-	return report.Plain(file, 4000)
+	return file
 }
 
 // printHunt prints the result of a hunt or a merge. If summed is set, the terminal has its first

@@ -115,10 +115,10 @@ its settings. Each other line is an operation or a fault.` + exitStatus + seeAls
 				fmt.Fprintf(a.stderr, "interrupted: %d of %d replays were not started\n", times-done, times)
 				verdict = checker.Worse(verdict, checker.Unknown)
 			}
-			a.result = worst
 			if a.console().brief() {
-				a.result = replaysBrief(worst, verdict, hits, done, a.next().CommandLine(a.args...))
+				worst = replaysBrief(worst, a.result.Page, verdict, hits, done, a.next().CommandLine(a.args...))
 			}
+			a.result = worst
 			return errorOf(verdict)
 		},
 	}

@@ -78,8 +78,10 @@ func collect(ctx context.Context, a *app, pods *campaign.Pods, h kube.Hunt) erro
 	if r == nil {
 		return commandError(err)
 	}
-	a.console().writeHuntPage(hunts.Folder(a.store, h.Name), *r, a.limits)
-	return errors.Join(failed(err), a.printMerged(*r))
+	page := a.console().writeHuntPage(hunts.Folder(a.store, h.Name), *r, a.limits)
+	said := a.printMerged(*r)
+	a.offerHuntPage(page, *r)
+	return errors.Join(failed(err), said)
 }
 
 // newPods returns Pods that print to the terminal. search has the time limit and the heartbeat.

@@ -202,6 +202,11 @@ func TestHuntsWithoutAFindConclude(t *testing.T) {
 	const hunt = "torture hunt total --nemesis none --steady --seeds 2 --workers 1 --time-limit "
 	next := s.concludes(exitValid, hunt+"3s", "VALID  hunt  2 seeds: 2 valid", "No run broke a guarantee", "torture hunt total .*--first 2 --seeds 2")
 	s.concludes(exitValid, next, "VALID", "No run broke", "torture hunt total .*--first 4 ")
+	_, detail, _ := strings.Cut(s.text(exitValid, hunt+"3s"), "\n  detail ")
+	detail, _, _ = strings.Cut(detail, "\n")
+	if text := s.text(exitValid, detail); !strings.Contains(text, "2 seeds: 2 valid, 0 invalid") {
+		t.Errorf("%s does not print the detail of the hunt:\n%s", detail, text)
+	}
 	s.concludes(exitVacuous, hunt+"100ms", "VACUOUS  hunt  2 seeds: 2 vacuous", "Too little happened", "torture run total .*--seed 0")
 
 	merge := s.concludes(exitValid, hunt+"3s --store shards --shard 1/2", "VALID  hunt  1 seed", "No run broke", "torture merge shards")

@@ -24,7 +24,7 @@ func TestBriefKeepsCaveats(t *testing.T) {
 		"error the disk is full":                             {Result: invalid, Error: "the disk is full"},
 		`which \x1b[2Jis old`:                                {Result: invalid},
 		"caveat With these flags, redis promises nothing":    {Result: invalid, Manifest: redis, Unpromised: []string{"kill"}},
-		"Too little happened: stale-read":                    {Result: checker.Result{Verdict: checker.Vacuous, Anomalies: stale}},
+		"Too little happened: op 4 read 1":                   {Result: checker.Result{Verdict: checker.Vacuous, Anomalies: stale}},
 		"try run longer":                                     {Result: checker.Result{Verdict: checker.Vacuous}, Advice: []string{"run longer"}},
 		"There is no verdict: it was interrupted also later": {Result: checker.Result{Verdict: checker.Unknown, Why: "it was interrupted; later", Reasons: []grounds.Reason{{Why: "it was interrupted"}, {Why: "later"}}}},
 	} {

@@ -57,7 +57,7 @@ func (b *Brief) Add(rank Rank, label string, texts ...string) {
 }
 
 // Text returns b in colours for a terminal of the given width. At BriefColumns it has at most BriefRows rows,
-// unless more vital lines than that remain. What it leaves out does not depend on the width.
+// unless more vital lines than that remain. The choice of lines does not depend on the width.
 func (b Brief) Text(width int) string {
 	b.Story, b.Rows = slices.Clone(b.Story), slices.Clone(b.Rows)
 	rows := rowsPerLine

@@ -34,11 +34,14 @@ func (r Result) Brief(ofRun layout.Brief) layout.Brief {
 		g := r.Groups[0]
 		b.Headline, b.Next = report.Plain(r.Settings.Heading(g), 600), report.Plain(g.Repeat, 4000)
 		add(layout.Vital, "example", g.Sentence)
+		if g.Examination != nil && !r.ListsFinds() {
+			add(layout.Important, "replays", g.Examination.String())
+		}
 		b.Add(layout.Verbatim, "run", report.Plain(g.Run, 4000))
 	default:
 		b.Headline, b.Next = strings.TrimSuffix(sentence, ".")+".", next
 	}
-	if g, examined := r.Examined(); examined && !r.ListsFinds() {
+	if g, examined := r.Examined(); examined && ofRun.Verdict == b.Verdict && !r.ListsFinds() {
 		add(layout.Important, "replays", g.Examination.String())
 	}
 	if r.GroupsText() != "" && !r.ListsFinds() {

@@ -22,8 +22,8 @@ import (
 func TestOnlyTheRetellingReadsSentences(t *testing.T) {
 	allowed := map[string][]string{ // for each selector, the functions that may use it
 		"Why":    {"quoted", "appendClause"},
-		"Steps":  {"String"},                                                     // of Sentence
-		"quoted": {"reason", "gloss", "roundsAlike", "where", "retoldFromJudge"}, // a user's judge states no facts
+		"Steps":  {"String"},                                               // of Sentence
+		"quoted": {"reason", "gloss", "roundsAlike", "where", "judgement"}, // a user's judge states no facts
 		"reason": {"events", "precursor", "chainOfCalls"},
 	}
 	files, _ := filepath.Glob("*.go")
